@@ -97,8 +97,8 @@ export class Checkpoints {
           return { change: null, result: this.#lastPosition };
         const checkpoint = signHead('checkpoint', state, { clusterId, signer, atMs: clock.nowMs() });
         const key = checkpointKey(state.position);
-        const side = [{ space: 'checkpoints' as const, key, value: encodeSignedHead(checkpoint) }];
-        return { change: { events: [], side }, result: state.position };
+        const sideChanges = [{ space: 'checkpoints' as const, key, value: encodeSignedHead(checkpoint) }];
+        return { change: { events: [], sideChanges }, result: state.position };
       });
     } catch (error) {
       // The store reports the cause in its status, and the next change triggers a retry.

@@ -88,7 +88,7 @@ export interface LogStatus {
   /** Operator-facing reason why the log is not writable; empty if it is. */
   readonly reason: string;
   /** The reason as a code; null if the log is writable. */
-  readonly obstacle: WriteBlocker | null;
+  readonly writeBlocker: WriteBlocker | null;
   /** A warning for operators that does not block appends; empty if there is none. */
   readonly notice: string;
   /** First damaged position the scrub or a read found, or null. */
@@ -119,9 +119,9 @@ export interface EventLog {
 
 /** Projection state at a position, so that startup need not replay everything. The log itself stays complete. */
 export interface SnapshotStore {
-  save(name: string, at: Head, data: Uint8Array): Promise<void>;
+  save(name: string, head: Head, data: Uint8Array): Promise<void>;
   /** Returns null if the snapshot is missing or damaged, its head is not on this log's chain, or it predates a redaction. */
-  load(name: string): Promise<{ at: Head; data: Uint8Array } | null>;
+  load(name: string): Promise<{ head: Head; data: Uint8Array } | null>;
 }
 
 export type LogErrorCode =

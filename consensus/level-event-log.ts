@@ -60,7 +60,7 @@ export class LevelEventLog extends LevelLog {
       quorumHead: state.position,
       writable: refusal === '',
       reason: refusal,
-      obstacle: refusal === '' ? null : 'disk',
+      writeBlocker: refusal === '' ? null : 'disk',
       notice: this.purger.warning,
       damagedAt: damage?.position ?? null,
     };

@@ -61,6 +61,6 @@ export class LocalSequencer {
     const { sealed, validations } = await validateGroup(group, this.#store.state, context);
     if (sealed.length === 0) return { change: null, result: validations };
     this.#versions.record(sealed);
-    return { change: { events: sealed, side: [] }, result: validations };
+    return { change: { events: sealed, sideChanges: [] }, result: validations };
   }
 }

@@ -55,14 +55,14 @@ export async function redactEvents(
   meta: RedactionMeta,
 ): Promise<Position | null> {
   let checkedHead = (await ports.log.head('local')).position;
-  const planned = await planRedactions(ports, changes);
-  const renamed = await validateRenames(ports, planned);
+  const plannedRedactions = await planRedactions(ports, changes);
+  const renamedStreams = await validateRenames(ports, plannedRedactions);
   let last: Position | null = null;
-  for (const group of splitIntoGroups(planned)) {
+  for (const group of splitIntoGroups(plannedRedactions)) {
     const batch = buildRedactionEvents(group, meta);
-    last = await appendIfUnchanged(ports, batch, { checked: checkedHead, renamed });
+    last = await appendIfUnchanged(ports, batch, { checked: checkedHead, renamed: renamedStreams });
     checkedHead = last;
-    for (const { from, to } of group) for (const stream of [from, to]) renamed.delete(stream);
+    for (const { from, to } of group) for (const stream of [from, to]) renamedStreams.delete(stream);
   }
   return last;
 }
@@ -73,7 +73,7 @@ async function planRedactions(
 ): Promise<PlannedRedaction[]> {
   if (new Set(changes.map(({ position }) => position)).size < changes.length)
     throw new TypeError('an event is listed twice in one redaction');
-  const planned: PlannedRedaction[] = [];
+  const plannedRedactions: PlannedRedaction[] = [];
   for (const content of changes.toSorted((a, b) => Number(a.position - b.position))) {
     const event = await eventAt(ports, content.position);
     if (differingFields(event, content).length === 0) continue;
@@ -85,9 +85,9 @@ async function planRedactions(
     if (differingFields(result, content).length > 0) throw new TypeError('new content must be UTF-8');
     const redaction = { position: Number(event.position), hash: contentHash(result), ...edits };
     const { stream, payload } = event;
-    planned.push({ redaction, from: stream, to: content.stream, bytes: payload.length });
+    plannedRedactions.push({ redaction, from: stream, to: content.stream, bytes: payload.length });
   }
-  return planned;
+  return plannedRedactions;
 }
 
 function computeEdits(
@@ -122,7 +122,7 @@ function differingFields(event: StoredEvent, content: RedactedContent): Redactab
 /** Returns the old and new names. Events keep their versions, so a stream moves only whole, to an unused name. */
 async function validateRenames(
   { log }: RedactPorts,
-  planned: readonly PlannedRedaction[],
+  plannedRedactions: readonly PlannedRedaction[],
 ): Promise<Set<string>> {
   const streamLength = async (stream: string): Promise<number> => {
     let version = 0;
@@ -130,7 +130,7 @@ async function validateRenames(
     return version;
   };
   const names = new Set<string>();
-  const renames = planned.filter(({ from, to }) => from !== to);
+  const renames = plannedRedactions.filter(({ from, to }) => from !== to);
   for (const [from, events] of Map.groupBy(renames, (event) => event.from)) {
     const { to, redaction } = events[0]!;
     if (to === '' || events.some((event) => event.to !== to) || names.has(to) || (await streamLength(to)) > 0)
@@ -143,22 +143,24 @@ async function validateRenames(
 }
 
 /** One group per append. A renamed stream is never split. */
-function splitIntoGroups(planned: readonly PlannedRedaction[]): PlannedRedaction[][] {
+function splitIntoGroups(plannedRedactions: readonly PlannedRedaction[]): PlannedRedaction[][] {
   const groups: PlannedRedaction[][] = [];
-  let rewritten = Number.POSITIVE_INFINITY;
-  let recorded = 0;
+  let rewrittenBytes = Number.POSITIVE_INFINITY;
+  let recordedBytes = 0;
   // The events of a renamed stream form one unit; every other event is a unit of its own.
-  const units = Map.groupBy(planned, ({ from, to, redaction }) => (from === to ? redaction.position : from));
+  const units = Map.groupBy(plannedRedactions, ({ from, to, redaction }) =>
+    from === to ? redaction.position : from,
+  );
   for (const unit of units.values()) {
-    if (rewritten >= REWRITTEN_BYTES || recorded >= EVENT_BYTES) {
+    if (rewrittenBytes >= REWRITTEN_BYTES || recordedBytes >= EVENT_BYTES) {
       groups.push([]);
-      rewritten = 0;
-      recorded = 0;
+      rewrittenBytes = 0;
+      recordedBytes = 0;
     }
     for (const event of unit) {
       groups.at(-1)!.push(event);
-      rewritten += event.bytes;
-      recorded += JSON.stringify(event.redaction).length;
+      rewrittenBytes += event.bytes;
+      recordedBytes += JSON.stringify(event.redaction).length;
     }
   }
   return groups;

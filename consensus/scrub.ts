@@ -72,8 +72,8 @@ async function scrubEvents(store: LevelStore, to: Position, options: ScrubOption
       const forged = events[valid.indexOf(false)];
       if (forged) throw damagedEventError(forged.position, `is not signed by ${forged.node}`);
       for (const event of events) {
-        const invalid = redactions.check(event);
-        if (invalid) throw damagedEventError(invalid.position, invalid.problem);
+        const invalidRedaction = redactions.check(event);
+        if (invalidRedaction) throw damagedEventError(invalidRedaction.position, invalidRedaction.problem);
       }
       await scrubIndexes(store, events);
       await options.throttle(performance.now() - startedMs);
@@ -82,8 +82,8 @@ async function scrubEvents(store: LevelStore, to: Position, options: ScrubOption
   }
   // Redactions that were recorded after the scrub began are checked by the next one.
   const head = await store.exclusive(async () => options.knownHead());
-  const invalid = redactions.findUnconfirmed((redactedBy) => head !== null && redactedBy > head);
-  if (invalid) throw damagedEventError(invalid.position, invalid.problem);
+  const invalidRedaction = redactions.findUnconfirmed((redactedBy) => head !== null && redactedBy > head);
+  if (invalidRedaction) throw damagedEventError(invalidRedaction.position, invalidRedaction.problem);
 }
 
 /** Every event must be found by stream and by id, using point lookups as the log itself does. */

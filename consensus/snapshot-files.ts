@@ -26,18 +26,18 @@ export function createSnapshotStore(logFolder: string, store: LevelStore): Snaps
     return join(folder, name);
   };
   return {
-    async save(name, at, data) {
+    async save(name, head, data) {
       const path = snapshotPath(name);
       await mkdir(folder, { recursive: true, mode: 0o700 });
-      const header = encodeHeader(at);
+      const header = encodeHeader(head);
       const digest = createHash('sha256').update(header).update(data).digest();
       await replaceFile(path, [header, data, digest]);
-      if (at.position < store.lastRedaction) await rm(path, { force: true });
+      if (head.position < store.lastRedaction) await rm(path, { force: true });
       await syncFolder(folder);
     },
     async load(name) {
       const snapshot = decode(await readIfExists(snapshotPath(name)));
-      return snapshot && (await isUsable(store, snapshot.at)) ? snapshot : null;
+      return snapshot && (await isUsable(store, snapshot.head)) ? snapshot : null;
     },
   };
 }
@@ -48,38 +48,38 @@ export async function removeStaleSnapshots(logFolder: string, store: LevelStore)
   await mkdir(folder, { recursive: true, mode: 0o700 });
   for (const name of await readdir(folder)) {
     const snapshot = decode(await readIfExists(join(folder, name)));
-    if (!snapshot || !(await isUsable(store, snapshot.at))) await rm(join(folder, name), { force: true });
+    if (!snapshot || !(await isUsable(store, snapshot.head))) await rm(join(folder, name), { force: true });
   }
   await syncFolder(folder);
 }
 
-function encodeHeader(at: Head): Buffer {
+function encodeHeader(head: Head): Buffer {
   const header = Buffer.alloc(HEADER_BYTES);
   MAGIC.copy(header);
   header.writeUInt32BE(FORMAT, 4);
-  header.writeUInt32BE(at.generation, 8);
-  header.writeBigUInt64BE(at.position, 12);
-  header.set(at.hash, 20);
+  header.writeUInt32BE(head.generation, 8);
+  header.writeBigUInt64BE(head.position, 12);
+  header.set(head.hash, 20);
   return header;
 }
 
-function decode(bytes: Buffer | null): { at: Head; data: Uint8Array } | null {
+function decode(bytes: Buffer | null): { head: Head; data: Uint8Array } | null {
   if (!bytes || bytes.length < HEADER_BYTES + HASH_BYTES) return null;
   const end = bytes.length - HASH_BYTES;
   const checksum = createHash('sha256').update(bytes.subarray(0, end)).digest();
   if (!checksum.equals(bytes.subarray(end)) || !bytes.subarray(0, 4).equals(MAGIC)) return null;
   if (bytes.readUInt32BE(4) !== FORMAT) return null;
-  const at = {
+  const head = {
     position: bytes.readBigUInt64BE(12),
     hash: bytes.subarray(20, HEADER_BYTES),
     generation: bytes.readUInt32BE(8),
   };
-  return { at, data: bytes.subarray(HEADER_BYTES, end) };
+  return { head, data: bytes.subarray(HEADER_BYTES, end) };
 }
 
-async function isUsable(store: LevelStore, at: Head): Promise<boolean> {
-  if (at.position > store.state.position || at.position < store.lastRedaction) return false;
-  if (at.position === 0n) return Buffer.compare(at.hash, NO_HASH) === 0;
-  const event = await store.eventAt(at.position);
-  return Buffer.compare(event.hash, at.hash) === 0 && event.generation === at.generation;
+async function isUsable(store: LevelStore, head: Head): Promise<boolean> {
+  if (head.position > store.state.position || head.position < store.lastRedaction) return false;
+  if (head.position === 0n) return Buffer.compare(head.hash, NO_HASH) === 0;
+  const event = await store.eventAt(head.position);
+  return Buffer.compare(event.hash, head.hash) === 0 && event.generation === head.generation;
 }

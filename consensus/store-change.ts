@@ -14,7 +14,7 @@ import { encodeSideEntry, type SideChange, storedChecksum } from './side-entry.t
 
 export interface Change {
   readonly events: readonly SealedEvent[];
-  readonly side: readonly SideChange[];
+  readonly sideChanges: readonly SideChange[];
 }
 
 export interface StoreWrite {
@@ -34,7 +34,7 @@ interface StoreReader {
 export async function batchForChange(
   change: Change,
   state: LogState,
-  stored: StoreReader,
+  reader: StoreReader,
 ): Promise<StoreWrite> {
   const operations: WriteOperation[] = [];
   let { position, hash, generation } = state;
@@ -45,11 +45,11 @@ export async function batchForChange(
     operations.push(...eventPuts(event, record));
     written.set(event.position, event);
     if (isRedaction(event))
-      invalidRedaction = (await redact(event, { stored, written, operations })) ?? invalidRedaction;
+      invalidRedaction = (await redact(event, { reader, written, operations })) ?? invalidRedaction;
     ({ position, hash, generation } = event);
   }
-  for (const { space, key, value } of change.side) {
-    const old = await stored.value(key);
+  for (const { space, key, value } of change.sideChanges) {
+    const old = await reader.value(key);
     if (old) digests[space] = xorDigest(digests[space], storedChecksum(old));
     if (value) {
       const entry = encodeSideEntry(key, value);
@@ -75,14 +75,14 @@ export function eventPuts(event: StoredEvent, record: Buffer = encodeRecord(even
 /** Adds the operations of a redaction event. Events that came from another gateway may be redacted already. */
 async function redact(
   event: StoredEvent,
-  batch: { stored: StoreReader; written: Map<Position, StoredEvent>; operations: WriteOperation[] },
+  batch: { reader: StoreReader; written: Map<Position, StoredEvent>; operations: WriteOperation[] },
 ): Promise<RedactionProblem | null> {
-  const { stored, written, operations } = batch;
+  const { reader, written, operations } = batch;
   let invalidRedaction: RedactionProblem | null = null;
   operations.push({ type: 'put', key: PURGE_KEY, value: encodePosition(event.position) });
   for (const redaction of decodeRedactions(event) ?? []) {
     const position = BigInt(redaction.position);
-    const before = written.get(position) ?? (await stored.event(position));
+    const before = written.get(position) ?? (await reader.event(position));
     const redactedBy = before.redacted ?? 0n;
     if (redactedBy > event.position) continue;
     const after = redactedBy === event.position ? before : applyRedaction(before, redaction, event.position);

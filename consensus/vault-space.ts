@@ -36,7 +36,7 @@ export class VaultSpace implements VaultStore {
     return this.#store.write(async () => {
       const stored = options.onlyIfAbsent ? await this.#store.db.get(key) : undefined;
       if (stored) return { change: null, result: decodeSideEntry(key, stored) };
-      return { change: { events: [], side: [{ space: 'vault', key, value }] }, result: value };
+      return { change: { events: [], sideChanges: [{ space: 'vault', key, value }] }, result: value };
     });
   }
 
@@ -48,7 +48,7 @@ export class VaultSpace implements VaultStore {
       if (!current || Buffer.compare(current, from) !== 0) {
         return { change: null, result: current !== null && Buffer.compare(current, to) === 0 };
       }
-      return { change: { events: [], side: [{ space: 'vault', key, value: to }] }, result: true };
+      return { change: { events: [], sideChanges: [{ space: 'vault', key, value: to }] }, result: true };
     });
   }
 
@@ -68,7 +68,9 @@ export class VaultSpace implements VaultStore {
     const key = toVaultKey(name);
     await this.#store.write(async () => {
       const stored = await this.#store.db.get(key);
-      const change = stored ? { events: [], side: [{ space: 'vault' as const, key, value: null }] } : null;
+      const change = stored
+        ? { events: [], sideChanges: [{ space: 'vault' as const, key, value: null }] }
+        : null;
       return { change, result: undefined };
     });
     await this.#store.exclusive(async () => {

@@ -83,4 +83,4 @@ async function main(argv: readonly string[]): Promise<void> {
   }
 }
 
-await main(process.argv.slice(2)).catch(async (error) => (await loadRunner()).exitOnProblem(error));
+await main(process.argv.slice(2)).catch(async (error) => (await loadRunner()).exitOnError(error));

@@ -12,7 +12,7 @@ import { type TrustAnchor, trustAnchorDecider } from '#domain/pki/certificates/t
 import { CategoryProjection } from './folds.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 
-export type ActiveAuthority = Extract<CertificateAuthority, { status: 'active' }>;
+export type ActiveCa = Extract<CertificateAuthority, { status: 'active' }>;
 export type KnownAnchor = Exclude<TrustAnchor, { status: 'absent' }>;
 
 /** Revocations are saved as an array, newest first, because a linked list of thousands is too deep to serialise. */
@@ -26,18 +26,18 @@ interface SavedAuthorities {
   readonly revision: number;
 }
 
-export class AuthoritiesProjection implements Projection<SavedAuthorities> {
-  readonly #authorities = new CategoryProjection('authority', caDecider);
+export class CaProjection implements Projection<SavedAuthorities> {
+  readonly #cas = new CategoryProjection('authority', caDecider);
   readonly #anchors = new CategoryProjection('anchor', trustAnchorDecider);
   /** Increases with every change, to invalidate data derived from anchors and CRLs. */
   revision = 0;
 
   apply(event: RecordedEvent): void {
-    if (this.#anchors.apply(event) || this.#authorities.apply(event)) this.revision += 1;
+    if (this.#anchors.apply(event) || this.#cas.apply(event)) this.revision += 1;
   }
 
   save(): SavedAuthorities {
-    const authorities = [...this.#authorities.byId].map(([id, state]) => {
+    const authorities = [...this.#cas.byId].map(([id, state]) => {
       if (state.status === 'absent') return { id, state, revoked: [] };
       return { id, state: { ...state, revoked: null }, revoked: revokedEntries(state.revoked).reverse() };
     });
@@ -49,14 +49,13 @@ export class AuthoritiesProjection implements Projection<SavedAuthorities> {
       id,
       state.status === 'absent' ? state : { ...state, revoked: toLinkedList(revoked) },
     ]);
-    this.#authorities.restore(new Map(authorities));
+    this.#cas.restore(new Map(authorities));
     this.#anchors.restore(saved.anchors);
     this.revision = saved.revision;
   }
 
-  *authorities(): Iterable<ActiveAuthority> {
-    for (const authority of this.#authorities.byId.values())
-      if (authority.status === 'active') yield authority;
+  *listActive(): Iterable<ActiveCa> {
+    for (const authority of this.#cas.byId.values()) if (authority.status === 'active') yield authority;
   }
 
   /** The active anchors: those that operators trust, and our own CAs. */
@@ -87,11 +86,8 @@ export interface CaWarning {
   readonly untilMs: number;
 }
 
-export function listCaWarnings(
-  authorities: Pick<AuthoritiesProjection, 'authorities'>,
-  nowMs: number,
-): CaWarning[] {
-  const unexpired = [...authorities.authorities()].filter(({ facts }) => facts.notAfter > nowMs);
+export function listCaWarnings(cas: Pick<CaProjection, 'listActive'>, nowMs: number): CaWarning[] {
+  const unexpired = [...cas.listActive()].filter(({ facts }) => facts.notAfter > nowMs);
   const newestByPurpose = new Set(new Map(unexpired.map((ca) => [ca.facts.purpose, ca])).values());
   return unexpired.flatMap((ca) => [
     ...crlWarnings(ca, nowMs),
@@ -99,15 +95,15 @@ export function listCaWarnings(
   ]);
 }
 
-function crlWarnings({ facts, crl, crlIsDue, keyIsAway }: ActiveAuthority, nowMs: number): CaWarning[] {
+function crlWarnings({ facts, crl, crlIsDue, isKeyOffline }: ActiveCa, nowMs: number): CaWarning[] {
   if (!crl) return [];
   const details = { name: facts.subject, untilMs: crl.nextUpdate };
-  if (keyIsAway && crlIsDue) return [{ code: 'authority-list-incomplete', ...details }];
-  const warningMs = keyIsAway ? OFFLINE_CRL_WARNING_MS : CRL_WARNING_MS;
+  if (isKeyOffline && crlIsDue) return [{ code: 'authority-list-incomplete', ...details }];
+  const warningMs = isKeyOffline ? OFFLINE_CRL_WARNING_MS : CRL_WARNING_MS;
   return crl.nextUpdate < nowMs + warningMs ? [{ code: 'authority-list-ending', ...details }] : [];
 }
 
-function expiryWarnings({ facts }: ActiveAuthority, nowMs: number): CaWarning[] {
+function expiryWarnings({ facts }: ActiveCa, nowMs: number): CaWarning[] {
   if (facts.notAfter >= nowMs + CA_WARNING_MS) return [];
   return [{ code: 'authority-ending', name: facts.subject, untilMs: facts.notAfter }];
 }

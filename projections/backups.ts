@@ -2,8 +2,8 @@
 
 import {
   BACKUP_PLAN_STREAM,
+  type BackupPlanState,
   backupPlanDecider,
-  type PlannedBackups,
 } from '#domain/admin/backup/backup-plan.ts';
 import {
   BACKUP_STREAMS,
@@ -21,35 +21,35 @@ export interface NamedRun extends BackupRun {
 }
 
 interface BackupsState {
-  readonly planned: PlannedBackups | null;
+  readonly planState: BackupPlanState | null;
   /** Newest first. */
   readonly runs: readonly NamedRun[];
 }
 
 export class BackupsProjection extends StateProjection<BackupsState> {
-  protected state: BackupsState = { planned: null, runs: [] };
+  protected state: BackupsState = { planState: null, runs: [] };
 
   apply(event: RecordedEvent): void {
-    const { planned, runs } = this.state;
+    const { planState, runs } = this.state;
     if (event.stream === BACKUP_PLAN_STREAM) {
-      this.state = { planned: evolve(backupPlanDecider, planned, event), runs };
+      this.state = { planState: evolve(backupPlanDecider, planState, event), runs };
     }
     const name = streamId(event, BACKUP_STREAMS);
     if (name === null) return;
     const index = runs.findIndex((run) => run.name === name);
     const run = evolve(backupDecider, runs[index] ?? null, event);
     if (!run) return;
-    if (index >= 0) this.state = { planned, runs: runs.with(index, { ...run, name }) };
+    if (index >= 0) this.state = { planState, runs: runs.with(index, { ...run, name }) };
     else {
       const lastTested = this.findLastTested(run.gateway);
       const excessRuns = this.listByGateway(run.gateway).slice(RUNS_MAX - 1);
       const retained = runs.filter((item) => item === lastTested || !excessRuns.includes(item));
-      this.state = { planned, runs: [{ ...run, name }, ...retained] };
+      this.state = { planState, runs: [{ ...run, name }, ...retained] };
     }
   }
 
-  get planned(): PlannedBackups | null {
-    return this.state.planned;
+  get planState(): BackupPlanState | null {
+    return this.state.planState;
   }
 
   /** The runs of all gateways, newest first. */

@@ -41,9 +41,9 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   /** Rows hidden from every list and search. */
   #erased = new Set<number>();
   /** Increases with every event about a CA certificate, to invalidate data derived from paths. */
-  authoritiesRevision = 0;
+  caRevision = 0;
   /** Cached until a change, because every message reads all CAs. */
-  #authorityCache: readonly KnownCertificate[] | null = null;
+  #caCache: readonly KnownCertificate[] | null = null;
 
   constructor(texts: TextStore) {
     this.#table = new CertificateTable(texts);
@@ -62,14 +62,14 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     const change = decodeEvent<CertificateEvent>(certificateDecider, event);
     if (change.type === 'CertificateErased') {
       if (row !== null) this.#erased.add(row);
-      this.#authorityCache = null;
+      this.#caCache = null;
       return;
     }
     const after = certificateDecider.evolve(before ?? certificateDecider.initialState, change);
     if (after.status === 'absent') return;
     if (after.facts.usages.includes('ca')) {
-      this.authoritiesRevision += 1;
-      this.#authorityCache = null;
+      this.caRevision += 1;
+      this.#caCache = null;
     }
     const importDetails = { firstPosition: event.position, importedBy: event.actor };
     if (row !== null && before) {
@@ -123,7 +123,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     this.#table.restore(all);
     for (const [position, index] of this.#indexes.entries()) index.restore(indexes[position]!);
     this.#authorities = new Set(authorities);
-    this.#authorityCache = null;
+    this.#caCache = null;
     this.#conflictingAddresses = new Set(conflictingAddresses);
     this.#erased = new Set(erased);
   }
@@ -180,9 +180,9 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   }
 
   /** CA certificates, candidates for path building. */
-  authorities(): readonly KnownCertificate[] {
-    this.#authorityCache ??= this.#loadVisible([...this.#authorities]);
-    return this.#authorityCache;
+  listCas(): readonly KnownCertificate[] {
+    this.#caCache ??= this.#loadVisible([...this.#authorities]);
+    return this.#caCache;
   }
 
   /** The lower-case addresses for which several public keys are known. */

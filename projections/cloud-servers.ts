@@ -1,6 +1,6 @@
 /** The cloud mail servers. */
 
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import {
   type CloudServer,
   cloudServerDecider,
@@ -49,7 +49,7 @@ export class CloudServersProjection extends CategoryProjection<CloudServer> {
 
   /** The server that hosts this address's mailbox, if mail is returned to it. */
   findMailboxServer(address: string): string | null {
-    return this.#serverByDomain.get(domainOf(address).toLowerCase()) ?? null;
+    return this.#serverByDomain.get(getDomain(address).toLowerCase()) ?? null;
   }
 
   #indexDomains(): void {

@@ -1,5 +1,5 @@
 /** The contact page, upload links and sending limits. */
-import { addressKey, domainOf } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import {
   type ContactMailbox,
   type ContactSettings,
@@ -52,6 +52,6 @@ export class ContactProjection implements Projection<SavedContact> {
 
   /** The mailboxes on a mail domain's contact page. */
   listMailboxes(domain: string): ContactMailbox[] {
-    return this.settings.mailboxes.filter(({ address }) => domainOf(addressKey(address)) === domain);
+    return this.settings.mailboxes.filter(({ address }) => getDomain(addressKey(address)) === domain);
   }
 }

@@ -40,7 +40,7 @@ interface Gateways {
   readonly spans: readonly SignerSpan[];
   readonly divergences: readonly Divergence[];
   /** A gateway was removed, and the cluster key that it knows has not been replaced since. */
-  readonly removedKeyIsKnown: boolean;
+  readonly needsKeyRotation: boolean;
 }
 
 export class GatewaysProjection extends StateProjection<Gateways> {
@@ -48,28 +48,28 @@ export class GatewaysProjection extends StateProjection<Gateways> {
     cluster: clusterDecider.initialState,
     spans: [],
     divergences: [],
-    removedKeyIsKnown: false,
+    needsKeyRotation: false,
   };
 
   apply(event: RecordedEvent): void {
     if (event.stream !== CLUSTER_STREAM) return;
     const change = decodeEvent<ClusterEvent>(clusterDecider, event);
-    let { spans, divergences, removedKeyIsKnown } = this.state;
+    let { spans, divergences, needsKeyRotation } = this.state;
     if (change.type === 'GatewayAdmitted') {
       const isFounder = spans.length === 0;
       const { node, publicKey } = change;
       spans = [...spans, { node, publicKey, from: isFounder ? 0n : event.position, to: null }];
     } else if (change.type === 'GatewayRemoved') {
       spans = spans.map((span) => (span.node === change.node ? { ...span, to: event.position } : span));
-      removedKeyIsKnown = true;
+      needsKeyRotation = true;
     } else if (change.type === 'ClusterKeyRotated') {
-      removedKeyIsKnown = false;
+      needsKeyRotation = false;
     } else if (change.type === 'DivergenceFound') {
       const { node, generation, from, events, at } = change;
       divergences = [...divergences, { node, generation, from, events, atMs: at }];
     }
     const cluster = clusterDecider.evolve(this.cluster, change);
-    this.state = { cluster, spans, divergences, removedKeyIsKnown };
+    this.state = { cluster, spans, divergences, needsKeyRotation };
   }
 
   get cluster(): Cluster {
@@ -93,8 +93,8 @@ export class GatewaysProjection extends StateProjection<Gateways> {
     return this.state.divergences;
   }
 
-  get removedKeyIsKnown(): boolean {
-    return this.state.removedKeyIsKnown;
+  get needsKeyRotation(): boolean {
+    return this.state.needsKeyRotation;
   }
 
   /** The raw key that must sign an event of `node` at `position`, or null if that node may not write there. */

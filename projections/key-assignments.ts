@@ -1,6 +1,6 @@
 /** Operators' settings for addresses and domains: assigned keys, subaddress separators and trust on first use. */
 
-import { addressKey, domainOf } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import { EVERY_DOMAIN } from '#domain/pki/partners/first-use.ts';
 import {
   type KeyAssignments,
@@ -28,13 +28,13 @@ export class KeyAssignmentsProjection extends CategoryProjection<KeyAssignments>
 
   /** The keys assigned to the address and, with `withDomain`, to its domain. */
   listAssignedKeys(address: string, withDomain: boolean): AssignedKey[] {
-    const domainKeys = withDomain ? this.get(domainOf(address)).keys : [];
+    const domainKeys = withDomain ? this.get(getDomain(address)).keys : [];
     return [...this.get(address).keys, ...domainKeys.map(({ key }) => ({ key, since: 0 }))];
   }
 
   /** The address, followed by the address without its tag if the domain uses subaddressing. */
   listAddressVariants(address: string): string[] {
-    const base = stripSubaddress(address, this.get(domainOf(address)).mark);
+    const base = stripSubaddress(address, this.get(getDomain(address)).mark);
     return base === null ? [address] : [address, base];
   }
 

@@ -70,7 +70,7 @@ export const KEY_ROWS = {
       sealedCopy: hasSealedCopy(facts),
     })),
   authorities: (models) =>
-    [...models.authorities.authorities()].map(({ facts, revoked, crl, crlIsDue, keyIsAway = false }) => ({
+    [...models.cas.listActive()].map(({ facts, revoked, crl, crlIsDue, isKeyOffline = false }) => ({
       id: facts.authorityId,
       purpose: facts.purpose ?? 'root',
       certificate: facts.sha256,
@@ -79,11 +79,11 @@ export const KEY_ROWS = {
       crlUrl: facts.crlUrl,
       crlNumber: crl?.number ?? null,
       crlIsDue,
-      keyIsAway,
+      keyIsAway: isKeyOffline,
       revokedSerials: revokedEntries(revoked).map(({ serial }) => serial),
     })),
   anchors: (models) =>
-    [...models.authorities.anchors()].map(({ facts }) => ({
+    [...models.cas.anchors()].map(({ facts }) => ({
       id: facts.sha256,
       subject: facts.subject,
       notAfterMs: facts.notAfter,

@@ -1,6 +1,6 @@
 /** The mail domains' custom notice texts. */
 
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import {
   ALL_DOMAINS,
   type NoticeTemplate,
@@ -20,7 +20,7 @@ export class NoticesProjection extends CategoryProjection<NoticeTemplate | null>
    */
   findTemplate(address: string, organisation: string | null): NoticeTemplate | undefined {
     const isFirst = (organisation ?? FIRST_ORGANISATION) === FIRST_ORGANISATION;
-    return this.rows.get(domainOf(address)) ?? (isFirst ? this.rows.get(ALL_DOMAINS) : undefined);
+    return this.rows.get(getDomain(address)) ?? (isFirst ? this.rows.get(ALL_DOMAINS) : undefined);
   }
 
   /** Keyed by domain, with `*` for the default. */

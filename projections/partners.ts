@@ -1,6 +1,6 @@
 /** External users by address: their announced capabilities and any profile that an operator chose. */
 
-import { addressKey, domainOf } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   mergeDomainSettings,
@@ -40,7 +40,7 @@ export class PartnersProjection extends TableProjection<Partner> {
 
   /** Includes the settings chosen for the whole domain. */
   getEffective(address: string): Partner {
-    return mergeDomainSettings(this.get(address), this.get(domainOf(address)));
+    return mergeDomainSettings(this.get(address), this.get(getDomain(address)));
   }
 
   all(): Iterable<Partner> {

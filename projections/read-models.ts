@@ -7,7 +7,7 @@ import { DOMAIN_PUBLICATION, domainPublicationDecider } from '#domain/pki/discov
 import { LIST_ORGANISATION, listOrganisationDecider } from '#domain/users/list-organisation.ts';
 import { ApiTokensProjection } from './api-tokens.ts';
 import { ApprovalsProjection } from './approvals.ts';
-import { AuthoritiesProjection } from './authorities.ts';
+import { CaProjection } from './authorities.ts';
 import { BackupsProjection } from './backups.ts';
 import { CertificatesProjection } from './certificates.ts';
 import { CheckpointStampsProjection } from './checkpoint-stamps.ts';
@@ -72,7 +72,7 @@ export class ReadModels implements Projection<SavedModels> {
   readonly partnerKeys: PartnerKeysProjection;
   readonly erasures = this.#add(new ErasuresProjection());
   readonly users = this.#add(new UsersProjection(this.erasures));
-  readonly authorities = this.#add(new AuthoritiesProjection());
+  readonly cas = this.#add(new CaProjection());
   readonly publicRoots = this.#add(new PublicRootsProjection('smime'));
   readonly tlsRoots = this.#add(new PublicRootsProjection('tls'));
   readonly policy = this.#add(new PolicyProjection());

@@ -219,7 +219,7 @@ export const SECTION_ROWS = {
       createdAtMs: operator.createdAtMs,
     })),
   /** The actions that require four-eyes approval. */
-  consent: (models) => models.approvals.policy.map((act) => ({ id: act })),
+  consent: (models) => models.approvals.policy.map((action) => ({ id: action })),
   ...PDF_AND_WEBMAIL_ROWS,
   noticeTexts: (models) =>
     [...models.notices.templates()].map(([domain, texts]) => ({ id: domain, ...texts })),
@@ -371,7 +371,7 @@ const backupAndClusterRows = ({ backups, gateways }: ReadModels): StateRow[] => 
   ...clusterRows(gateways),
 ];
 
-function clusterRows({ cluster, divergences, removedKeyIsKnown }: ReadModels['gateways']): StateRow[] {
+function clusterRows({ cluster, divergences, needsKeyRotation }: ReadModels['gateways']): StateRow[] {
   if (cluster.status === 'single') return [];
   const { generation, external, departure, renewal } = cluster;
   return [
@@ -382,7 +382,7 @@ function clusterRows({ cluster, divergences, removedKeyIsKnown }: ReadModels['ga
       departure,
       renewal: renewal && { step: renewal.step, taken: renewal.taken },
       divergences: divergences.length,
-      removedKeyIsKnown,
+      removedKeyIsKnown: needsKeyRotation,
     },
   ];
 }

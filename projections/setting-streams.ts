@@ -80,15 +80,15 @@ const ORDERED_SETTINGS: readonly Setting[] = [
     servers,
     requests: requests.map(({ authorityId }) => authorityId),
   })),
-  trackSetting(BACKUP_PLAN_STREAM, backupPlanDecider, (planned) => {
-    if (!planned) return null;
-    const { target } = planned.plan;
+  trackSetting(BACKUP_PLAN_STREAM, backupPlanDecider, (state) => {
+    if (!state) return null;
+    const { target } = state.plan;
     const access = target.kind === 's3' && {
       region: target.region,
       accessKeyId: target.accessKeyId,
       secretMark: shortDigest(target.secret),
     };
-    return { ...planned.plan, target: targetLocation(target), ...access };
+    return { ...state.plan, target: targetLocation(target), ...access };
   }),
   trackSetting(SHARED_CERTIFICATES_STREAM, sharedCertificatesDecider, ({ servers }) => {
     const configured = Object.entries(servers).filter(([, { certificate, order }]) => certificate ?? order);

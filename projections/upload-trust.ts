@@ -55,7 +55,7 @@ export function checkUnattributedUpload(
   };
 }
 
-export const certificateAsSeenBy = (
+export const resolveCertificateForOrganisation = (
   models: Models,
   certificate: KnownCertificate,
   organisation: string | null,
@@ -64,16 +64,16 @@ export const certificateAsSeenBy = (
     ? { ...certificate, trust: 'by-path' }
     : certificate;
 
-export const certificatesSeenBy = (
+export const listVisibleCertificates = (
   models: ReadModels,
   address: string,
   organisation: string | null,
 ): KnownCertificate[] =>
   models.certificates
     .listByAddress(address)
-    .map((certificate) => certificateAsSeenBy(models, certificate, organisation));
+    .map((certificate) => resolveCertificateForOrganisation(models, certificate, organisation));
 
-export const partnerKeysSeenBy = (
+export const listVisiblePartnerKeys = (
   models: ReadModels,
   address: string,
   organisation: string | null,

@@ -2,7 +2,7 @@
  * The certificates and OpenPGP keys that are trusted only because they were uploaded in webmail, by stream. A sender who
  * got the account's password could have done that, so the trust counts only for that sender's organisation.
  */
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import { TableProjection } from './folds.ts';
 import type { RecordedEvent } from './recorded-event.ts';
 import type { WebmailProjection } from './webmail.ts';
@@ -12,7 +12,7 @@ const TRUST_EVENT = /^(?:Certificate|PartnerKey)(Trusted|Distrusted|Revoked|Eras
 
 /** The reason for the events of an upload. It names the account in a way that every log format can hold. */
 export const uploadReason = (accountSender: string): string =>
-  `${UPLOAD_REASON_PREFIX}${domainOf(accountSender)}`;
+  `${UPLOAD_REASON_PREFIX}${getDomain(accountSender)}`;
 
 /** The mail domain of the account's sender. Releases up to 0.3.0 did not record the account, so there may be several. */
 type Upload = readonly string[];
@@ -34,7 +34,7 @@ export class UploadedKeysProjection extends TableProjection<readonly Upload[]> {
     }
     const upload = reason.startsWith(UPLOAD_REASON_PREFIX)
       ? [reason.slice(UPLOAD_REASON_PREFIX.length)]
-      : this.#webmail.listAccounts(actor.slice('partner/'.length)).map(({ sender }) => domainOf(sender));
+      : this.#webmail.listAccounts(actor.slice('partner/'.length)).map(({ sender }) => getDomain(sender));
     this.rows.set(stream, [...this.listUploads(stream), upload]);
   }
 

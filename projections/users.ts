@@ -1,6 +1,6 @@
 /** Our mail domains, and their users who hold a seat (a licence to sign and decrypt). */
 
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
 import {
@@ -28,7 +28,7 @@ export type EnrolledUser = Extract<User, { status: 'enrolled' }> & {
   /** Enrolled by an operator, not by a message or a directory. */
   readonly byOperator: boolean;
 };
-export interface OurDomain {
+export interface LocalDomain {
   readonly domain: string;
   readonly settings: MailDomainSettings;
   readonly organisation: string;
@@ -94,19 +94,19 @@ export class UsersProjection implements Projection<SavedUsers> {
     this.#seatLimit = saved.seatLimit;
   }
 
-  findDomain(address: string): OurDomain | null {
+  findDomain(address: string): LocalDomain | null {
     const row = this.#findDomainRow(address);
-    return row ? toOurDomain(row) : null;
+    return row ? toLocalDomain(row) : null;
   }
 
   #findDomainRow(address: string): { state: MailDomain; sinceMs: number } | undefined {
-    return this.#domains.get(domainOf(address).toLowerCase());
+    return this.#domains.get(getDomain(address).toLowerCase());
   }
 
   /** Returns null for an address outside our domains. */
   findOrganisation(address: string): string | null {
     const state = this.#findDomainRow(address)?.state; // Called ten times per message, so avoid building a row.
-    return state?.status === 'ours' ? (state.organisation ?? FIRST_ORGANISATION) : null;
+    return state?.status === 'active' ? (state.organisation ?? FIRST_ORGANISATION) : null;
   }
 
   findEnrolled(address: string): EnrolledUser | null {
@@ -158,9 +158,9 @@ export class UsersProjection implements Projection<SavedUsers> {
     return this.#domainOwners;
   }
 
-  *domains(): Iterable<OurDomain> {
+  *domains(): Iterable<LocalDomain> {
     for (const row of this.#domains.values()) {
-      const domain = toOurDomain(row);
+      const domain = toLocalDomain(row);
       if (domain) yield domain;
     }
   }
@@ -169,8 +169,8 @@ export class UsersProjection implements Projection<SavedUsers> {
 const toEnrolledUser = ({ state, ...row }: UserRow): EnrolledUser | null =>
   state.status === 'enrolled' ? { ...state, ...row } : null;
 
-function toOurDomain({ state, sinceMs }: { state: MailDomain; sinceMs: number }): OurDomain | null {
-  if (state.status !== 'ours') return null;
+function toLocalDomain({ state, sinceMs }: { state: MailDomain; sinceMs: number }): LocalDomain | null {
+  if (state.status !== 'active') return null;
   const { domain, settings, organisation = FIRST_ORGANISATION } = state;
   const { recipientCheck = DEFAULT_RECIPIENT_CHECK, published = true } = state;
   return { domain, settings, organisation, recipientCheck, published, sinceMs };

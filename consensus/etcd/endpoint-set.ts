@@ -19,8 +19,8 @@ const ATTEMPT_MS_MIN = 50;
 export interface FailoverOptions {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
-  /** `change` must not be sent twice, `repeatable` is idempotent, and `read` changes nothing. */
-  readonly kind: 'change' | 'repeatable' | 'read';
+  /** `write` must not be sent twice, `idempotent` may be, and `read` changes nothing. */
+  readonly kind: 'write' | 'idempotent' | 'read';
 }
 
 export class EndpointSet {
@@ -64,14 +64,14 @@ export class EndpointSet {
         try {
           return await send(
             endpoint,
-            kind === 'change' ? remainingMs : Math.min(remainingMs, ATTEMPT_TIMEOUT_MS),
+            kind === 'write' ? remainingMs : Math.min(remainingMs, ATTEMPT_TIMEOUT_MS),
           );
         } catch (error) {
           if (!(error instanceof QuorumError) || !isTransient(error)) throw error;
           if (!signal?.aborted) endpoint.markFailing();
           lastError = new QuorumError(error.code, withAddress(endpoint.address, error.message));
-          if (error.code === 'unclear' && kind === 'change') throw lastError;
-          if (error.code === 'unclear' && kind === 'repeatable') mayBeApplied = true;
+          if (error.code === 'unclear' && kind === 'write') throw lastError;
+          if (error.code === 'unclear' && kind === 'idempotent') mayBeApplied = true;
         }
       }
       const remainingMs = deadlineMs - performance.now();

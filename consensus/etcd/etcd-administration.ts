@@ -114,14 +114,14 @@ export class EtcdAdministration {
   }
 
   async disarm(memberId: bigint, kind: 'no-space' | 'corrupt'): Promise<void> {
-    const callOptions = { timeoutMs: CALL_TIMEOUT_MS, kind: 'repeatable' } as const;
+    const callOptions = { timeoutMs: CALL_TIMEOUT_MS, kind: 'idempotent' } as const;
     await this.#endpointSet.call(ALARM_DISARM, { memberId, kind }, callOptions);
   }
 
   /** Drops all history before the revision. Succeeds if it has already been compacted. */
   async compact(revision: bigint): Promise<void> {
     try {
-      await this.#endpointSet.call(COMPACT, { revision }, { timeoutMs: COMPACT_TIMEOUT_MS, kind: 'change' });
+      await this.#endpointSet.call(COMPACT, { revision }, { timeoutMs: COMPACT_TIMEOUT_MS, kind: 'write' });
     } catch (error) {
       if (!(error instanceof QuorumError) || error.code !== 'compacted') throw error;
     }
@@ -142,7 +142,7 @@ export class EtcdAdministration {
 
   /** For calls defined in other modules (`gateway-access.ts`). */
   change<Q, R>(method: Method<Q, R>, request: Q): Promise<R> {
-    return this.#endpointSet.call(method, request, { timeoutMs: CALL_TIMEOUT_MS, kind: 'change' });
+    return this.#endpointSet.call(method, request, { timeoutMs: CALL_TIMEOUT_MS, kind: 'write' });
   }
 
   close(): void {

@@ -51,7 +51,7 @@ export class EtcdQuorum implements KeyValueQuorum {
   }
 
   async txn(txn: Txn, options: CallOptions & { readonly signal?: AbortSignal } = {}): Promise<TxnResult> {
-    const kind = isWrite(txn) ? 'change' : 'read';
+    const kind = isWrite(txn) ? 'write' : 'read';
     const request = this.#keys.txn(txn);
     const { header, succeeded, results } = await this.#endpoints.attempt(
       { timeoutMs: TXN_TIMEOUT_MS, ...options, kind },
@@ -87,14 +87,14 @@ export class EtcdQuorum implements KeyValueQuorum {
   async grant(ttlMs: number): Promise<Lease> {
     const ttlSeconds = Math.ceil(ttlMs / 1_000);
     // If the request is applied twice, the orphaned lease simply expires.
-    const callOptions = { timeoutMs: LEASE_TIMEOUT_MS, kind: 'repeatable' } as const;
+    const callOptions = { timeoutMs: LEASE_TIMEOUT_MS, kind: 'idempotent' } as const;
     const lease = await this.#endpoints.call(LEASE_GRANT, { ttlSeconds }, callOptions);
     return { id: lease.id, ttlMs: Number(lease.ttlSeconds) * 1_000 };
   }
 
   async keepAlive(id: bigint): Promise<number> {
     const { ttlSeconds } = await this.#endpoints.attempt(
-      { timeoutMs: LEASE_TIMEOUT_MS, kind: 'repeatable' },
+      { timeoutMs: LEASE_TIMEOUT_MS, kind: 'idempotent' },
       (endpoint, timeoutMs) => endpoint.exchange(LEASE_KEEP_ALIVE, { id }, timeoutMs),
     );
     if (ttlSeconds <= 0n) throw new QuorumError('not-found', 'the lease has expired');
@@ -102,11 +102,11 @@ export class EtcdQuorum implements KeyValueQuorum {
   }
 
   async revoke(id: bigint): Promise<void> {
-    await this.#endpoints.call(LEASE_REVOKE, { id }, { timeoutMs: LEASE_TIMEOUT_MS, kind: 'repeatable' });
+    await this.#endpoints.call(LEASE_REVOKE, { id }, { timeoutMs: LEASE_TIMEOUT_MS, kind: 'idempotent' });
   }
 
   async compact(revision: bigint): Promise<void> {
-    await this.#endpoints.call(COMPACT, { revision }, { timeoutMs: COMPACT_TIMEOUT_MS, kind: 'change' });
+    await this.#endpoints.call(COMPACT, { revision }, { timeoutMs: COMPACT_TIMEOUT_MS, kind: 'write' });
   }
 
   /** Uses these certificates for new calls. */

@@ -11,9 +11,9 @@ export interface EtcdVersion {
 }
 
 export type VersionVerdict =
-  { readonly verdict: 'fine' } | { readonly verdict: 'warned' | 'refused'; readonly reason: string };
+  { readonly verdict: 'ok' } | { readonly verdict: 'warned' | 'refused'; readonly reason: string };
 
-const FINE: VersionVerdict = { verdict: 'fine' };
+const OK: VersionVerdict = { verdict: 'ok' };
 const refused = (reason: string): VersionVerdict => ({ verdict: 'refused', reason });
 const warned = (reason: string): VersionVerdict => ({ verdict: 'warned', reason });
 
@@ -63,7 +63,7 @@ export function checkVersion(version: EtcdVersion): VersionVerdict {
   const recommended = PATCH_RECOMMENDED.get(minor);
   if (recommended === undefined) return warned(`${label} is newer than the tested versions`);
   if (patch < recommended) return warned(`${label} lacks fixes of 3.${minor}.${recommended}`);
-  return FINE;
+  return OK;
 }
 
 export interface DataVersion {
@@ -79,12 +79,12 @@ export function checkUpgrade({ cluster, lastRun }: DataVersion, target: EtcdVers
   const label = `etcd ${formatEtcdVersion(target)} must not run on the data of etcd ${major}.${minor}`;
   if (target.major !== major || target.minor < minor)
     return refused(`${label}: install ${major}.${minor} again`);
-  if (target.minor === minor || target.minor === lastRun?.minor) return FINE;
+  if (target.minor === minor || target.minor === lastRun?.minor) return OK;
   if (target.minor > minor + 1)
     return refused(`${label}: upgrade all members to ${major}.${minor + 1} first`);
   const patchNeeded = PATCH_BEFORE_NEXT_MINOR.get(minor) ?? 0;
   const patchRun = lastRun?.minor === minor ? lastRun.patch : 0;
   if (patchRun < patchNeeded)
     return refused(`${label}: run ${major}.${minor}.${patchNeeded} or a later patch on all members first`);
-  return FINE;
+  return OK;
 }

@@ -51,10 +51,10 @@ export async function importSegments(ports: SegmentPorts, records: AsyncIterable
 
 /** The longest prefix of the events whose signatures are valid. */
 export async function verifiedPrefix(
-  chained: readonly SealedEvent[],
+  chainedEvents: readonly SealedEvent[],
   verify: (event: StoredEvent) => boolean | Promise<boolean>,
 ): Promise<SealedEvent[]> {
-  const valid = await Promise.all(chained.map(({ event }) => verify(event)));
-  const forged = valid.indexOf(false);
-  return forged < 0 ? [...chained] : chained.slice(0, forged);
+  const valid = await Promise.all(chainedEvents.map(({ event }) => verify(event)));
+  const firstInvalidIndex = valid.indexOf(false);
+  return firstInvalidIndex < 0 ? [...chainedEvents] : chainedEvents.slice(0, firstInvalidIndex);
 }

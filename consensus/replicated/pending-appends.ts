@@ -57,8 +57,9 @@ export class PendingAppends {
    */
   markValidated(validations: readonly Validation[], revision: bigint): void {
     for (const { pending, appended } of validations) {
-      const sentAt = this.#inDoubt.get(pending);
-      if (sentAt !== undefined && sentAt !== revision && !appended?.repeated) this.#inDoubt.delete(pending);
+      const sentRevision = this.#inDoubt.get(pending);
+      if (sentRevision !== undefined && sentRevision !== revision && !appended?.repeated)
+        this.#inDoubt.delete(pending);
     }
   }
 

@@ -21,7 +21,7 @@ import type { EventEntry, QuorumEvents } from './quorum-events.ts';
 import { EVENTS, FLOOR, HEAD, parsePosition, TAIL_RANGE } from './quorum-keys.ts';
 import type { QuorumView } from './quorum-view.ts';
 import type { ReplicaStore } from './replica-store.ts';
-import type { TamperWatch } from './tamper-watch.ts';
+import type { TamperMonitor } from './tamper-monitor.ts';
 
 /** The ports that a replica's tail and sequencer share. */
 export interface ReplicaPorts extends Pick<SegmentPorts, 'changesKeys'> {
@@ -30,7 +30,7 @@ export interface ReplicaPorts extends Pick<SegmentPorts, 'changesKeys'> {
   readonly view: QuorumView;
   readonly events: QuorumEvents;
   readonly applier: Applier;
-  readonly tamper: TamperWatch;
+  readonly tamperMonitor: TamperMonitor;
   readonly clock: LogClock;
 }
 
@@ -73,7 +73,7 @@ export class QuorumTail {
     this.#cancelPoll?.();
     this.#watch?.stop();
     await this.#running;
-    await this.#ports.tamper.close();
+    await this.#ports.tamperMonitor.close();
   }
 
   /** Resolves when the local log has reached the head or cannot advance for now. */
@@ -86,29 +86,29 @@ export class QuorumTail {
   }
 
   async #poll(): Promise<void> {
-    const { view, tamper, clock, pollMs } = this.#ports;
+    const { view, tamperMonitor, clock, pollMs } = this.#ports;
     const revision = await view.refresh();
     if (this.#closed) return;
     if (revision !== null && !this.#watch) this.#startWatch(revision + 1n);
     await this.advance();
-    await tamper.check();
+    await tamperMonitor.check();
     if (!this.#closed) this.#cancelPoll = clock.schedule(pollMs, () => void this.#poll());
   }
 
   #startWatch(from: bigint): void {
-    const { quorum, tamper } = this.#ports;
+    const { quorum, tamperMonitor } = this.#ports;
     const watch = quorum.watch({ ...TAIL_RANGE, from }, (changes) => this.#onChanges(changes));
     this.#watch = watch;
     const onEnded = (): void => {
       if (this.#watch === watch) this.#watch = null; // The next poll starts a new watch.
     };
     watch.done.then(onEnded, onEnded);
-    tamper.sweep();
+    tamperMonitor.sweep();
   }
 
   #onChanges(changes: readonly WatchChange[]): void {
     if (this.#closed) return;
-    const { view, store, events, tamper } = this.#ports;
+    const { view, store, events, tamperMonitor } = this.#ports;
     for (const { type, value } of changes) {
       if (value.key === HEAD) {
         if (type === 'put') view.observeHead(value);
@@ -118,7 +118,7 @@ export class QuorumTail {
       } else {
         const position = parsePosition(value.key, EVENTS);
         if (position === null) continue;
-        if (position <= store.head.position) tamper.markSuspect(position, value);
+        if (position <= store.head.position) tamperMonitor.markSuspect(position, value);
         else if (type === 'put') events.addToBuffer(position, value);
       }
     }
@@ -161,7 +161,7 @@ export class QuorumTail {
     await this.#store(accepted);
     for (const [i] of accepted.entries()) {
       const { position, entry } = entries[i]!;
-      this.#ports.tamper.markVerified(position, entry.modRevision);
+      this.#ports.tamperMonitor.markVerified(position, entry.modRevision);
     }
     return this.#ports.store.head.position > local.position;
   }
@@ -209,7 +209,7 @@ export class QuorumTail {
     }
     if (store.head.position > local.position) {
       this.#blocked = null;
-      this.#ports.tamper.markSuspect(next, null); // Unless it is below the floor, the quorum should have had it.
+      this.#ports.tamperMonitor.markSuspect(next, null); // Unless it is below the floor, the quorum should have had it.
       return true;
     }
     const isTrimmed = view.floor !== null && next <= view.floor.position;

@@ -64,7 +64,7 @@ export class QuorumView {
   }
 
   /** Why this gateway is excluded from the quorum's generation; empty if it is not. */
-  get fenced(): string {
+  get fencedReason(): string {
     return this.#fencedReason ?? '';
   }
 
@@ -74,7 +74,7 @@ export class QuorumView {
   }
 
   /** `problem` as a code; null if there is none. */
-  get obstacle(): WriteBlocker | null {
+  get writeBlocker(): WriteBlocker | null {
     if (this.#fencedReason !== null) return 'fenced';
     if (this.#noQuorumReason !== '') return 'no-quorum';
     return this.#tamperReason === '' ? null : 'quorum-altered';

@@ -32,7 +32,7 @@ export interface RebuildOptions {
   /** The head to reach, with its hash. */
   readonly target: Head;
   /** A local event that must be fetched although it looks intact, because its redaction is not confirmed. */
-  readonly distrusted: Position | null;
+  readonly untrustedPosition: Position | null;
 }
 
 /** Returns the number of events fetched from `source`. Rejects with a LogError if the target cannot be reached. */
@@ -41,7 +41,7 @@ export async function rebuildLog({
   local,
   source,
   target,
-  distrusted,
+  untrustedPosition,
 }: RebuildOptions): Promise<number> {
   const folder = join(storeOptions.folder, 'rebuilt');
   await rm(folder, { recursive: true, force: true });
@@ -50,7 +50,7 @@ export async function rebuildLog({
   try {
     while (store.state.position < target.position) {
       const before = store.state.position;
-      if (local) await copyEvents(store, local, target, distrusted);
+      if (local) await copyEvents(store, local, target, untrustedPosition);
       if (store.state.position < target.position)
         fetched += await fetchEvents(store, source, target, local !== null);
       if (store.state.position === before) {
@@ -97,15 +97,15 @@ async function copyEvents(
   store: LevelStore,
   local: LevelDatabase,
   target: Head,
-  distrusted: Position | null,
+  untrustedPosition: Position | null,
 ): Promise<void> {
   for (;;) {
     const { position } = store.state;
     if (position >= target.position) return;
     const range = { gte: eventKey(position + 1n), lte: eventKey(target.position) };
     const records = await readOrFallback(() => local.values(range, CHUNK_EVENTS), []);
-    const distrustedIndex = distrusted === null ? -1 : Number(distrusted - position - 1n);
-    const trusted = distrustedIndex < 0 ? records : records.slice(0, distrustedIndex);
+    const untrustedIndex = untrustedPosition === null ? -1 : Number(untrustedPosition - position - 1n);
+    const trusted = untrustedIndex < 0 ? records : records.slice(0, untrustedIndex);
     if ((await appendVerified(store, trusted)) < records.length || records.length === 0) return;
   }
 }
@@ -142,7 +142,7 @@ async function appendVerified(store: LevelStore, records: readonly Buffer[]): Pr
     ({ position, hash } = sealed.event);
   }
   if (events.length > 0) {
-    await store.write(async () => ({ change: { events, side: [] }, result: undefined }));
+    await store.write(async () => ({ change: { events, sideChanges: [] }, result: undefined }));
   }
   return events.length;
 }
@@ -153,12 +153,12 @@ async function copySideEntries(store: LevelStore, local: LevelDatabase, space: S
   for (;;) {
     const next = await readOrFallback(() => chunks.next(), { done: true as const, value: undefined });
     if (next.done) return;
-    const side: SideChange[] = [];
+    const sideChanges: SideChange[] = [];
     for (const [key, stored] of next.value) {
       const value = await readOrFallback(async () => decodeSideEntry(key, stored), null);
-      if (value) side.push({ space, key, value });
+      if (value) sideChanges.push({ space, key, value });
     }
-    await store.write(async () => ({ change: { events: [], side }, result: undefined }));
+    await store.write(async () => ({ change: { events: [], sideChanges }, result: undefined }));
   }
 }
 

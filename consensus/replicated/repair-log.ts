@@ -75,9 +75,9 @@ async function tryRebuild(ports: RepairPorts, damaged: LevelStore | null): Promi
     const position = damaged?.damage?.position ?? null;
     const record =
       position === null ? undefined : await local?.get(eventKey(position)).catch(() => undefined);
-    const distrusted = record && isRedactedRecord(record) ? position : null;
+    const untrustedPosition = record && isRedactedRecord(record) ? position : null;
     const source = remoteSource(ports);
-    return target && (await rebuildLog({ store: ports.store, local, source, target, distrusted }));
+    return target && (await rebuildLog({ store: ports.store, local, source, target, untrustedPosition }));
   } catch (error) {
     if (error instanceof LogError || error instanceof QuorumError) return null;
     throw error;

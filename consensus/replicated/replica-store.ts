@@ -32,7 +32,7 @@ export function levelReplicaStore(store: LevelStore): ReplicaStore {
     write: (build) =>
       store.write(async () => {
         const events = build(store.state);
-        return { change: events.length > 0 ? { events, side: [] } : null, result: undefined };
+        return { change: events.length > 0 ? { events, sideChanges: [] } : null, result: undefined };
       }),
   };
 }

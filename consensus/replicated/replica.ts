@@ -27,7 +27,7 @@ import { QuorumTail } from './quorum-tail.ts';
 import { QuorumView } from './quorum-view.ts';
 import type { ReplicaStore } from './replica-store.ts';
 import { ReplicatedSequencer } from './replicated-sequencer.ts';
-import { TamperWatch } from './tamper-watch.ts';
+import { TamperMonitor } from './tamper-monitor.ts';
 import type { ReplicationTiming } from './timing.ts';
 
 export interface ReplicaOptions extends Pick<SegmentPorts, 'verify' | 'decodeNext' | 'changesKeys'> {
@@ -50,7 +50,7 @@ export interface ReplicaOptions extends Pick<SegmentPorts, 'verify' | 'decodeNex
 export class Replica {
   readonly view: QuorumView;
   readonly tail: QuorumTail;
-  readonly tamper: TamperWatch;
+  readonly tamperMonitor: TamperMonitor;
   readonly #sequencer: ReplicatedSequencer;
 
   constructor(options: ReplicaOptions) {
@@ -59,7 +59,7 @@ export class Replica {
     const fairness = new AppendFairness(signer.node, random);
     const view = new QuorumView({ ...options, pollTimeoutMs: timing.pollTimeoutMs });
     const events = new QuorumEvents(quorum, view, timing.txnTimeoutMs);
-    const tamper = new TamperWatch({ quorum, store, view, events, timeoutMs: timing.txnTimeoutMs });
+    const tamperMonitor = new TamperMonitor({ quorum, store, view, events, timeoutMs: timing.txnTimeoutMs });
     const onStored: OnStored = (stored) => {
       for (const { node } of stored) fairness.recordAppend(node, clock.elapsedMs());
       options.onStored(stored);
@@ -67,9 +67,9 @@ export class Replica {
     const applier = new Applier(store, versions, onStored);
     const verify = (event: StoredEvent): boolean | Promise<boolean> =>
       this.#sequencer.isOwn(event) || options.verify(event);
-    const shared = { ...options, view, events, applier, tamper };
+    const shared = { ...options, view, events, applier, tamperMonitor };
     this.view = view;
-    this.tamper = tamper;
+    this.tamperMonitor = tamperMonitor;
     this.tail = new QuorumTail({ ...shared, verify, pollMs: timing.pollMs });
     this.#sequencer = new ReplicatedSequencer({ ...shared, tail: this.tail, versions, fairness });
   }
@@ -87,7 +87,7 @@ export class Replica {
   async quorumHead(): Promise<Head> {
     const { view } = this;
     await view.refresh();
-    if (view.fenced !== '') throw new LogError('fenced', view.fenced);
+    if (view.fencedReason !== '') throw new LogError('fenced', view.fencedReason);
     if (!view.head || view.problem !== '') throw new LogError('no-quorum', view.problem);
     const { position, hash, generation } = view.head;
     return { position, hash, generation };
@@ -99,8 +99,8 @@ export class Replica {
   }
 
   /** `problem` as a code. */
-  get obstacle(): WriteBlocker | null {
-    return this.view.obstacle ?? (this.tail.blocked ? 'quorum-altered' : null);
+  get writeBlocker(): WriteBlocker | null {
+    return this.view.writeBlocker ?? (this.tail.blocked ? 'quorum-altered' : null);
   }
 
   async close(): Promise<void> {

@@ -156,7 +156,7 @@ export class ReplicatedEventLog extends LevelLog {
 
   status(): LogStatus {
     const { state, damage, refusal } = this.store;
-    const { view, tail, problem, obstacle } = this.#replica;
+    const { view, tail, problem, writeBlocker } = this.#replica;
     const reason = refusal || problem;
     return {
       mode: this.#mode,
@@ -165,7 +165,7 @@ export class ReplicatedEventLog extends LevelLog {
       quorumHead: view.head?.position ?? null,
       writable: reason === '',
       reason,
-      obstacle: refusal === '' ? obstacle : 'disk',
+      writeBlocker: refusal === '' ? writeBlocker : 'disk',
       notice: this.#notice(),
       damagedAt: damage?.position ?? tail.blocked?.position ?? null,
     };
@@ -228,7 +228,12 @@ export class ReplicatedEventLog extends LevelLog {
       standbyGate && !standbyGate.isStandbyAlive
         ? `the standby is away; ${standbyGate.unreplicatedEvents} events are stored on this gateway only`
         : '';
-    return [this.#replica.tamper.warning, this.#mirror.tamperWarning, this.purger.warning, standbyWarning]
+    return [
+      this.#replica.tamperMonitor.warning,
+      this.#mirror.tamperWarning,
+      this.purger.warning,
+      standbyWarning,
+    ]
       .filter((text) => text !== '')
       .join('; ');
   }

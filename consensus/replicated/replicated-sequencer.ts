@@ -76,7 +76,7 @@ export class ReplicatedSequencer {
   /** Fails fast if this gateway is fenced or appends have been blocked for a while. */
   append(batch: readonly NewEvent[], expect: ExpectedVersion, signal?: AbortSignal): Promise<AppendResult> {
     const { view, timing } = this.#ports;
-    if (view.fenced !== '') return Promise.reject(new LogError('fenced', view.fenced));
+    if (view.fencedReason !== '') return Promise.reject(new LogError('fenced', view.fencedReason));
     if (view.problemDurationMs >= timing.appendTimeoutMs)
       return Promise.reject(new LogError('no-quorum', view.problem));
     return this.#queue.add({ batch, expect, signal }, (pending) => {
@@ -201,10 +201,10 @@ export class ReplicatedSequencer {
   }
 
   async #onCommitted({ sealed, validations }: Attempt, revision: bigint): Promise<void> {
-    const { view, applier, tamper, fairness, clock } = this.#ports;
+    const { view, applier, tamperMonitor, fairness, clock } = this.#ports;
     const { position, hash, generation } = sealed.at(-1)!.event;
     view.recordOwnHead({ position, hash, generation, revision });
-    for (const { event } of sealed) tamper.markVerified(event.position, revision);
+    for (const { event } of sealed) tamperMonitor.markVerified(event.position, revision);
     this.#blobs.reset();
     try {
       await applier.apply(sealed);
@@ -263,7 +263,7 @@ export class ReplicatedSequencer {
     }
     if (error.code === 'no-space') this.#pending.reject(new LogError('quota-full', error.message));
     else if (error.code === 'denied') this.#pending.reject(new LogError('no-quorum', error.message));
-    else if (view.fenced !== '') this.#pending.reject(new LogError('fenced', view.fenced));
+    else if (view.fencedReason !== '') this.#pending.reject(new LogError('fenced', view.fencedReason));
     if (this.#pending.isEmpty || this.#closed) return;
     await this.#pause(this.#backoffMs());
     await view.refresh();

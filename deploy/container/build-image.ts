@@ -62,8 +62,8 @@ export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
     await populateSealgateTree(tree, packageFile, etcd[0]);
     const sbom = buildImageSbom(tree, debianLayer, extraComponents, join(scratch, 'debian'));
     writeTreeFile(tree, IMAGE_SBOM_PATH, sbom);
-    packTree(tree, upperLayer, source.seconds);
-    const created = new Date(source.seconds * 1000).toISOString().replace('.000', '');
+    packTree(tree, upperLayer, source.epochSeconds);
+    const created = new Date(source.epochSeconds * 1000).toISOString().replace('.000', '');
     const tag = source.version.replaceAll(/[+~]/g, '-');
     const layout = join(out, 'layout');
     const digest = writeLayout(layout, {

@@ -18,9 +18,9 @@ const DPKG_STATUS_PATH = 'var/lib/dpkg/status';
 export function describeCustomEtcd(program: string): Component {
   const parsed = parseEtcdVersion(runTool(ROOT, program, '--version'));
   if (!parsed) throw new Error(`${program} does not report an etcd version`);
-  const verdict = checkVersion(parsed);
-  if (verdict.verdict === 'refused') throw new Error(verdict.reason);
-  if (verdict.verdict === 'warned') console.error(verdict.reason);
+  const versionCheck = checkVersion(parsed);
+  if (versionCheck.verdict === 'refused') throw new Error(versionCheck.reason);
+  if (versionCheck.verdict === 'warned') console.error(versionCheck.reason);
   const version = formatEtcdVersion(parsed);
   const purl = `pkg:generic/etcd@${version}`;
   return {

@@ -48,8 +48,8 @@ export async function populateSealgateTree(
 }
 
 /** Packs reproducibly: order, owners, modes and timestamps do not depend on the build machine. */
-export function packTree(tree: string, file: string, seconds: number): void {
-  normaliseTree(tree, seconds);
+export function packTree(tree: string, file: string, epochSeconds: number): void {
+  normaliseTree(tree, epochSeconds);
   const owners = ['--owner=0', '--group=0', '--numeric-owner'];
   runTool(tree, 'tar', '-cf', file, '--sort=name', '--format=gnu', ...owners, 'usr');
 }

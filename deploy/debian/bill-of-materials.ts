@@ -87,7 +87,7 @@ export function buildSbom(
     bomFormat: 'CycloneDX',
     specVersion: '1.6',
     version: 1,
-    metadata: { timestamp: new Date(source.seconds * 1000).toISOString(), component },
+    metadata: { timestamp: new Date(source.epochSeconds * 1000).toISOString(), component },
     components,
     dependencies: [
       { ref: purl, dependsOn: direct },

@@ -101,7 +101,7 @@ export function buildPackage(options: PackageOptions): string {
         ? buildInCheckout()
         : buildCleanCopy(source, isEarlierCommit, join(scratch, 'sources'));
     populateTree(tree, sources, source, isEarlierCommit);
-    normaliseTree(tree, source.seconds);
+    normaliseTree(tree, source.epochSeconds);
     const packed = join(scratch, 'package.deb');
     execFileSync(
       'dpkg-deb',
@@ -109,7 +109,7 @@ export function buildPackage(options: PackageOptions): string {
       // core.
       ['--root-owner-group', '--threads-max=1', '-Zzstd', options.quick ? '-z1' : '-z9', '-b', tree, packed],
       {
-        env: { ...process.env, SOURCE_DATE_EPOCH: String(source.seconds) },
+        env: { ...process.env, SOURCE_DATE_EPOCH: String(source.epochSeconds) },
         stdio: ['ignore', 'ignore', 'inherit'],
       },
     );

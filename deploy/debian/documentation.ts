@@ -63,7 +63,7 @@ export function writeDocumentation(tree: string, sources: string, source: Source
   * Built from commit ${source.commit}.
   * Release notes: /usr/share/doc/sealgate/CHANGELOG.md
 
- -- ${MAINTAINER}  ${new Date(source.seconds * 1000).toUTCString().replace('GMT', '+0000')}
+ -- ${MAINTAINER}  ${new Date(source.epochSeconds * 1000).toUTCString().replace('GMT', '+0000')}
 `;
   writeTreeFile(tree, join(DOC_DIR, 'changelog.gz'), gzip(changes));
   const overrides = readFileSync(join(import.meta.dirname, 'lintian-overrides'));

@@ -43,8 +43,11 @@ function formatCommand([name, command]: readonly [string, Command]): string {
   ].join('\n');
 }
 
-export function renderManualPage({ seconds, version }: Pick<Source, 'seconds' | 'version'>): string {
-  const day = new Date(seconds * 1000).toISOString().slice(0, 10);
+export function renderManualPage({
+  epochSeconds,
+  version,
+}: Pick<Source, 'epochSeconds' | 'version'>): string {
+  const day = new Date(epochSeconds * 1000).toISOString().slice(0, 10);
   const topics = Map.groupBy(COMMANDS, ([name]) => name.split(' ')[0]!);
   const sections = [...topics.keys()]
     .sort()

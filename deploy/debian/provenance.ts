@@ -53,7 +53,7 @@ export function buildStatement(
       buildDefinition: {
         buildType: `urn:sealgate:build:${kind}:1`,
         externalParameters: { version: source.version, uncommittedChanges: source.dirty, ...parameters },
-        internalParameters: { sourceDateEpoch: source.seconds, architecture: process.arch },
+        internalParameters: { sourceDateEpoch: source.epochSeconds, architecture: process.arch },
         resolvedDependencies: [
           { name: 'sealgate', digest: { gitCommit: source.commit } },
           {

@@ -9,7 +9,7 @@ export interface Source {
   /** The working tree has uncommitted changes or untracked files. */
   readonly dirty: boolean;
   /** Unix time: SOURCE_DATE_EPOCH if set, otherwise the commit time. */
-  readonly seconds: number;
+  readonly epochSeconds: number;
   readonly version: string;
 }
 
@@ -27,8 +27,8 @@ export function resolveSource(options: { commit?: string; version?: string } = {
   const git = (...args: string[]): string => runTool(root, 'git', ...args).trim();
   const commit = git('rev-parse', '--verify', '--end-of-options', `${options.commit ?? 'HEAD'}^{commit}`);
   const dirty = options.commit === undefined && git('status', '--porcelain', '--untracked-files=all') !== '';
-  const seconds = Number(process.env.SOURCE_DATE_EPOCH || git('log', '-1', '--format=%ct', commit));
-  if (!Number.isSafeInteger(seconds)) throw new Error('SOURCE_DATE_EPOCH is not a number of seconds');
+  const epochSeconds = Number(process.env.SOURCE_DATE_EPOCH || git('log', '-1', '--format=%ct', commit));
+  if (!Number.isSafeInteger(epochSeconds)) throw new Error('SOURCE_DATE_EPOCH is not a number of seconds');
   const derivedVersion = (): string => {
     if (git('rev-parse', '--is-shallow-repository') === 'true')
       throw new Error('a shallow clone cannot count its commits: git fetch --unshallow, or give --version');
@@ -43,5 +43,5 @@ export function resolveSource(options: { commit?: string; version?: string } = {
     throw new Error(
       `${version} is not a valid version: it must start with a digit and contain only letters, digits and . + ~`,
     );
-  return { commit, dirty, seconds, version };
+  return { commit, dirty, epochSeconds, version };
 }

@@ -21,9 +21,10 @@ export function listFiles(folder: string): string[] {
  * Sets Debian's standard modes regardless of the umask, and one timestamp for all files, since `dpkg-deb` only clamps
  * later ones.
  */
-export function normaliseTree(path: string, seconds: number): void {
+export function normaliseTree(path: string, epochSeconds: number): void {
   const stats = lstatSync(path);
   if (!stats.isSymbolicLink()) chmodSync(path, stats.isDirectory() || stats.mode & 0o100 ? 0o755 : 0o644);
-  if (stats.isDirectory()) for (const name of readdirSync(path)) normaliseTree(join(path, name), seconds);
-  lutimesSync(path, seconds, seconds);
+  if (stats.isDirectory())
+    for (const name of readdirSync(path)) normaliseTree(join(path, name), epochSeconds);
+  lutimesSync(path, epochSeconds, epochSeconds);
 }

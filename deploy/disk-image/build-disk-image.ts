@@ -46,7 +46,7 @@ export async function buildDiskImage(options: DiskImageOptions): Promise<string>
   const out = resolve(options.out ?? CACHE);
   for (const folder of [CACHE, out]) mkdirSync(folder, { recursive: true });
   const source = resolveSource();
-  const { seconds: epochSeconds } = source;
+  const { epochSeconds } = source;
   const deb = resolve(options.package ?? ensureDebianPackage({ quick: options.quick }));
   const version = runTool(ROOT, 'dpkg-deb', '--field', deb, 'Version').trim();
   const base = ensureDebianBase(CACHE);

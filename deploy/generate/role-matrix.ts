@@ -2,7 +2,7 @@
 import { ROLES, type Role } from '#domain/admin/operators/role.ts';
 import { ACCESS_RULES, ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { procedureArea } from '#node/admin/server/api/access-rules.ts';
-import { exposedAction } from '#node/admin/server/api/procedure-meta.ts';
+import { guardedAction } from '#node/admin/server/api/procedure-meta.ts';
 
 const canCall = (procedure: string, role: Role, organisation: string | null = null): boolean =>
   ACCESS_RULES.allowedProcedures({ roles: [role], organisation }).has(procedure);
@@ -22,7 +22,7 @@ export function generateRoleMatrix(): string {
     ...ROLES.map((role) => mark(canCall(procedure.name, role))),
     mark(canCall(procedure.name, 'administrator', 'any')),
     procedure.access === 'public' ? 'before sign-in' : code(procedureArea(procedure)),
-    code(exposedAction(procedure)),
+    code(guardedAction(procedure)),
   ]);
   return [
     '# Role matrix',

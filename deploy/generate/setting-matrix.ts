@@ -8,7 +8,7 @@ import {
   ENTRY_NAMES,
   getManagingRole,
   isCommon,
-  isHarmless,
+  isExemptFromApproval,
   isShareable,
 } from '#node/platform/config/declared-settings.ts';
 
@@ -20,7 +20,12 @@ const table = (head: readonly string[], rows: readonly (readonly string[])[]): s
 function fileSettingRow(name: string): string[] {
   const optionalSharing = isShareable(name) ? 'may differ' : 'no';
   const sharing = isCommon(name) ? 'yes' : optionalSharing;
-  return [code(name), `${getManagingRole(name)} operator`, sharing, isHarmless(name) ? 'no' : 'yes'];
+  return [
+    code(name),
+    `${getManagingRole(name)} operator`,
+    sharing,
+    isExemptFromApproval(name) ? 'no' : 'yes',
+  ];
 }
 
 function logSettingRows({
@@ -33,8 +38,8 @@ function logSettingRows({
   if (!change || !procedure) return [];
   const roles = [allowedRoles(procedure)].flat().map((role) => role.replace('ca-', 'CA-').replace('-', ' '));
   const hasSection = SETTING_SECTIONS.some((section) => section.name === name);
-  const guardedFields = change.harmless ? 'some fields' : 'yes';
-  const guarded = change.harmless === 'unless-turned-on' ? 'turning it on' : guardedFields;
+  const guardedFields = change.approvalExemption ? 'some fields' : 'yes';
+  const guarded = change.approvalExemption === 'unless-turned-on' ? 'turning it on' : guardedFields;
   const switchDefault = defaultValue ? 'on' : 'off';
   return [
     [
@@ -42,7 +47,7 @@ function logSettingRows({
       hasSection ? code(name) : '',
       schema.def.type === 'boolean' ? switchDefault : '',
       roles.join(', ') || 'administrator',
-      change.exposes ? guarded : 'no',
+      change.sensitiveAction ? guarded : 'no',
     ],
   ];
 }

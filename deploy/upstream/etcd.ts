@@ -14,7 +14,7 @@ async function checkInstalled(releases: Promise<string[]>): Promise<Result> {
   const version = parseEtcdVersion(spawnSync('etcd', ['--version'], { encoding: 'utf8' }).stdout ?? '');
   if (!version) throw new Error('`etcd --version` prints no version');
   const rating = checkVersion(version);
-  if (rating.verdict !== 'fine' && version.minor <= Math.max(...PATCH_RECOMMENDED.keys()))
+  if (rating.verdict !== 'ok' && version.minor <= Math.max(...PATCH_RECOMMENDED.keys()))
     return { status: 'outdated', detail: rating.reason };
   return compareWithNewest(formatEtcdVersion(version), findNewest(await releases, `3.${version.minor}`));
 }

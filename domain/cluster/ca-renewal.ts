@@ -143,11 +143,11 @@ export function additionalTrustedCas({ renewal }: Pick<RenewalState, 'renewal'>)
 /** The trusted CAs of one kind, oldest first. */
 export function listTrustedCas(
   name: keyof NodeCas,
-  authorities: NodeCas,
+  cas: NodeCas,
   additional: PartialNodeCas,
 ): readonly NodeCa[] {
   const other = additional[name];
-  const trusted = other ? [authorities[name], other] : [authorities[name]];
+  const trusted = other ? [cas[name], other] : [cas[name]];
   return trusted.sort((a, b) => a.series - b.series);
 }
 

@@ -112,8 +112,8 @@ export const clusterDecider: Decider<ClusterCommand, ClusterEvent, Cluster, Clus
         return decideRemoval({ type: 'RemoveMember', node, toPair: departure.toPair, at }, cluster);
       }
       case 'BeginDeparture':
-      case 'CallOffDeparture':
-      case 'GiveUpDeparture':
+      case 'CancelDeparture':
+      case 'AbortDeparture':
         return decideDeparture(command, cluster);
       case 'BeginSwitchover':
       case 'EndSwitchover':

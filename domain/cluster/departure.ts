@@ -26,14 +26,14 @@ export interface Departure {
 
 export type DepartureCommand = Timed<
   | { type: 'BeginDeparture'; node: string; aim: DepartureGoal; toPair: boolean }
-  | { type: 'CallOffDeparture'; node: string }
+  | { type: 'CancelDeparture'; node: string }
   | {
-      type: 'GiveUpDeparture';
+      type: 'AbortDeparture';
       node: string;
       /** The `at` of the departure. */
       startedAt: Instant;
       /** The reason for the failure, as a sentence. */
-      why: string;
+      reason: string;
     }
 >;
 
@@ -59,11 +59,11 @@ export function decideDeparture(
   switch (command.type) {
     case 'BeginDeparture':
       return decideBeginDeparture(command, cluster);
-    case 'CallOffDeparture':
+    case 'CancelDeparture':
       return departure?.node === node ? accept({ type: 'DepartureCalledOff', node, at }) : accept();
-    case 'GiveUpDeparture':
+    case 'AbortDeparture':
       if (!isDepartureInProgress(departure, node, command.startedAt)) return accept();
-      return accept({ type: 'DepartureGivenUp', node, why: command.why, at });
+      return accept({ type: 'DepartureGivenUp', node, why: command.reason, at });
   }
 }
 

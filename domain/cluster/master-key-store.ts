@@ -4,7 +4,7 @@
  *
  * Every gateway publishes its token's wrapping key, and which other gateways' keys its security officer has marked as
  * trusted. A key leaves a token only wrapped for one of those. A move is started here and carried out by one gateway
- * (node/pki/keys/process/replace-cluster-key.ts). Starting a move in the opposite direction supersedes it.
+ * (node/pki/keys/process/key-rotator.ts). Starting a move in the opposite direction supersedes it.
  */
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';

@@ -66,7 +66,7 @@ export type UpgradeCommand = Timed<
   | { type: 'StopUpgrade'; revision: number; cause: string }
   /** `members` are the current node ids. Gateways removed in the meantime are skipped. */
   | { type: 'ResumeUpgrade'; members: readonly string[]; withoutDrain: boolean }
-  | { type: 'CallOffUpgrade' }
+  | { type: 'CancelUpgrade' }
 >;
 
 export type UpgradeEvent = Timed<
@@ -150,7 +150,7 @@ export const upgradeDecider: Decider<UpgradeCommand, UpgradeEvent, Upgrade | nul
         const resumed = { type: 'UpgradeResumed', gateways, step, withoutDrain, at } as const;
         return accept(resumed, ...completionEvents(gateways.length - upgrade.done, at));
       }
-      case 'CallOffUpgrade':
+      case 'CancelUpgrade':
         return accept({ type: 'UpgradeEnded', end: 'called-off', at });
     }
   },

@@ -59,10 +59,10 @@ export interface Failure {
   readonly detail: string;
 }
 
-/** `mail` is the stage's result: the message in the form that the next stage takes. */
-export type Outcome<T> = { readonly kind: 'continue'; readonly mail: T } | Failure;
+/** `value` is the stage's result: the message in the form that the next stage takes. */
+export type Outcome<T> = { readonly kind: 'continue'; readonly value: T } | Failure;
 
-export const proceed = <T>(mail: T): Outcome<T> => ({ kind: 'continue', mail });
+export const proceed = <T>(value: T): Outcome<T> => ({ kind: 'continue', value });
 export const failed = (name: FailureName, detail: string): Failure => ({ kind: 'failed', name, detail });
 
 /** For example `5.7.3`. */

@@ -12,7 +12,7 @@ interface SettingProcedure {
   readonly name: `${string}.${string}`;
   readonly access: string;
   readonly roles?: readonly string[];
-  readonly alsoIn?: readonly string[];
+  readonly additionalAreas?: readonly string[];
 }
 
 /** Takes the value under the name of the setting's field, and a reason. */
@@ -22,11 +22,11 @@ export interface ChangeProcedure extends SettingProcedure {
   readonly needsReason?: true;
   readonly dangerous?: true;
   /** Whether API tokens may call it. */
-  readonly tokens?: boolean;
+  readonly allowApiTokens?: boolean;
   /** The approvable action, if a change can make messages or passwords reach somebody new. */
-  readonly exposes?: string;
-  /** With `exposes`: the changes that are not guarded. Either those that leave the setting off or as it is, or those of these keys. */
-  readonly harmless?: 'unless-turned-on' | readonly string[];
+  readonly sensitiveAction?: string;
+  /** With `sensitiveAction`: the changes that are not guarded. Either those that leave the setting off or as it is, or those of these keys. */
+  readonly approvalExemption?: 'unless-turned-on' | readonly string[];
 }
 
 /** Returns the value under the name of the setting's field. */
@@ -65,7 +65,7 @@ interface Declaration<Name, Field, Schema extends z.ZodType, Refusal, Facts, Adm
   /** Completes a stored value, which may be older than some of its fields. */
   restore?(stored: z.output<Schema>): NoInfer<z.output<Schema>>;
   /** The event's newest schema version, if that is not 1, and the oldest one that can represent a value. */
-  readonly versions?: { readonly newest: number; oldestFor(value: z.output<Schema>): number };
+  readonly versions?: { readonly newest: number; minVersionFor(value: z.output<Schema>): number };
   /** The schema versions of the stream's other events, which leave the value as it is. */
   readonly otherEvents?: Readonly<Record<string, number>>;
 }
@@ -117,7 +117,7 @@ export function defineSetting<
     admin,
     initialState: initial,
     schemas: { [type]: versions?.newest ?? 1, ...declaration.otherEvents },
-    minSchemaVersion: (event) => versions?.oldestFor(readValue(event)) ?? 1,
+    minSchemaVersion: (event) => versions?.minVersionFor(readValue(event)) ?? 1,
     decide(command, before) {
       const parsed = schema.safeParse(command.value);
       if (!parsed.success) return refuse('malformed');

@@ -12,7 +12,7 @@ export class TokenBucket {
   readonly #carriesOver: 'used' | 'remaining';
   #capacity: number | null = null;
   #used = 0;
-  #atMs = 0;
+  #lastRefillMs = 0;
 
   /** `carriesOver` says which number of tokens stays the same when the capacity changes. */
   constructor(carriesOver: 'used' | 'remaining' = 'used') {
@@ -23,9 +23,9 @@ export class TokenBucket {
   waitMs({ capacity, periodMs }: Rate, nowMs: number): number {
     if (this.#carriesOver === 'remaining') this.#used += capacity - (this.#capacity ?? capacity);
     this.#capacity = capacity;
-    const elapsedMs = Math.max(0, nowMs - this.#atMs); // The clock may have been set back.
+    const elapsedMs = Math.max(0, nowMs - this.#lastRefillMs); // The clock may have been set back.
     this.#used = Math.max(0, Math.min(this.#used, capacity) - (elapsedMs * capacity) / periodMs);
-    this.#atMs = nowMs;
+    this.#lastRefillMs = nowMs;
     return Math.max(0, ((this.#used + 1 - capacity) * periodMs) / capacity);
   }
 

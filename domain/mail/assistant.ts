@@ -1,6 +1,6 @@
 /** Finds the user who sent a message on its author's behalf (RFC 5322 §3.6.2), and who gets the author's notices too. Pure. */
 
-import { addressKey, domainOf } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import { getHeaderAddresses } from './author-claim.ts';
 import { canAutoReply } from './notices/notice.ts';
 import type { ClassifiedMail } from './stages.ts';
@@ -13,5 +13,5 @@ export function findAssistant({ entity, facts }: Pick<ClassifiedMail, 'entity' |
   const key = addressKey(sentBy);
   if (key === addressKey(author) || !canAutoReply(sentBy, entity.header)) return null;
   const isEnvelopeSender = sender !== null && senderIsOurs && addressKey(sender) === key;
-  return isEnvelopeSender || domainOf(key) === domainOf(addressKey(author)) ? sentBy : null;
+  return isEnvelopeSender || getDomain(key) === getDomain(addressKey(author)) ? sentBy : null;
 }

@@ -12,7 +12,7 @@
  * the exception: any attendee can forward a meeting, with added text, under its organiser's From address.
  */
 
-import { addressKey, domainOf } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 
@@ -74,8 +74,8 @@ export function resolveAuthor(claim: AuthorClaim, mailFrom: string | null, users
   )
     return author;
   if (author.address !== from) return author;
-  const isProven = mailFrom !== null && isSameAddress(sentBy, mailFrom);
-  return isProven ? authoredBy(mailFrom) : noAuthor(reason('cause.forwardedMeeting'));
+  const isEnvelopeSender = mailFrom !== null && isSameAddress(sentBy, mailFrom);
+  return isEnvelopeSender ? authoredBy(mailFrom) : noAuthor(reason('cause.forwardedMeeting'));
 }
 
 function resolveClaimedAuthor(claim: AuthorClaim, mailFrom: string | null, users: LocalUsers): Author {
@@ -129,7 +129,7 @@ const isInLocalDomain = (address: string, users: LocalUsers): boolean =>
 
 /** A placeholder address in the domain of `address` and in each of its parent domains, innermost first. */
 function parentDomainAddresses(address: string): string[] {
-  const labels = domainOf(address).split('.');
+  const labels = getDomain(address).split('.');
   return labels.map((_, index) => `x@${labels.slice(index).join('.')}`);
 }
 

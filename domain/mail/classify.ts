@@ -12,7 +12,7 @@ import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
 import type { PdfFacts } from '#domain/partners/pdf/pdf-facts.ts';
 import type { WebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
-import type { MailForm } from '#domain/pki/partners/partner.ts';
+import type { MessageFormat } from '#domain/pki/partners/partner.ts';
 import { commandFacts } from '#domain/policy/commands/subject-commands.ts';
 import type {
   ClientFacts,
@@ -23,7 +23,7 @@ import type {
   RecipientFacts,
   UserFacts,
 } from '#domain/policy/facts.ts';
-import { conversationFacts, type Marks } from '#domain/policy/planning/conversation-marks.ts';
+import { type ConversationFlags, conversationFacts } from '#domain/policy/planning/conversation-marks.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 import { type Author, wasForwarded } from './author.ts';
 import { getHeaderAddresses, isBounce } from './author-claim.ts';
@@ -61,7 +61,7 @@ export interface ParticipantFacts {
   /** The sender's user attributes. */
   readonly senderUser: UserFacts;
   /** The marks of the conversation that the message belongs to. */
-  readonly conversationMarks?: Marks;
+  readonly conversationMarks?: ConversationFlags;
   readonly recipients: readonly (EncryptionKeys & {
     readonly address: string;
     readonly isInternal: boolean;
@@ -74,7 +74,7 @@ export interface ParticipantFacts {
     /** The recipient is in another organisation on this cluster, so the message is received again. */
     readonly comesBack?: boolean;
     readonly keySearch: Reason;
-    readonly form?: MailForm | undefined;
+    readonly form?: MessageFormat | undefined;
     readonly exactProfile?: string | undefined;
     readonly absent?: Absence | undefined;
     readonly pdf: PdfFacts;
@@ -102,7 +102,7 @@ export function classifyMessage(
     ...mail,
     facts: buildMailFacts(mail, participants, properties, commandFacts(commandWords, commands)),
     wordsGiven: commandWords,
-    from: from.ok ? from.address.text : null,
+    from: from.ok ? from.addressError.text : null,
     recipientFacts: new Map(
       participants.recipients.map((recipient) => [
         recipient.address,

@@ -6,7 +6,7 @@
 import { hash } from 'node:crypto';
 import type { Header } from '#domain/formats/mime/header.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
-import { MARK, type Marks } from '#domain/policy/planning/conversation-marks.ts';
+import { CONVERSATION_MARK, type ConversationFlags } from '#domain/policy/planning/conversation-marks.ts';
 import { type HeaderEdit, replaceField } from './headers/rewrite.ts';
 import { messageIdKeys, readMessageIds } from './thread-keys.ts';
 
@@ -14,16 +14,19 @@ const DIGEST_CHARS = 24;
 const REFERENCE = /^<[0-9a-f]{24}\.protected(-subject)?@([^<>@]+)>$/i;
 
 export interface MarkedConversation {
-  readonly marks: Marks;
+  readonly marks: ConversationFlags;
   /** Another gateway may lack the stored marks when the reply reaches it. */
   readonly hasOtherGateways: boolean;
 }
 
 /** Null for any other Message-ID. */
-export function parseConversationReference(id: string): { domain: string; marks: Marks } | null {
+export function parseConversationReference(id: string): { domain: string; marks: ConversationFlags } | null {
   const [, hidesSubject, domain] = REFERENCE.exec(id) ?? [];
   if (domain === undefined) return null;
-  return { domain, marks: MARK.encrypted | (hidesSubject ? MARK.subjectHidden : 0) };
+  return {
+    domain,
+    marks: CONVERSATION_MARK.encrypted | (hidesSubject ? CONVERSATION_MARK.subjectHidden : 0),
+  };
 }
 
 /**
@@ -38,7 +41,7 @@ export function addConversationReference(
   domain: string,
   spoolId: string,
 ): HeaderEdit[] {
-  const suffix = `.protected${marks & MARK.subjectHidden ? '-subject' : ''}@${domain}>`;
+  const suffix = `.protected${marks & CONVERSATION_MARK.subjectHidden ? '-subject' : ''}@${domain}>`;
   const referenceTo = (root: string): string => `<${hash('sha256', root).slice(0, DIGEST_CHARS)}${suffix}`;
   const [messageId] = messageIdKeys(header);
   if (messageId === undefined)

@@ -11,7 +11,7 @@ import { conversionTokens } from './status/conversions.ts';
 
 export interface CopyGroup {
   readonly index: number;
-  /** The position of `copy` in the plans of `plannedFor`. */
+  /** The position of `copy` in the plans of `originalRecipients`. */
   readonly pass: number;
   readonly copy: Copy;
   readonly version: MessageVersion;
@@ -20,7 +20,7 @@ export interface CopyGroup {
   /** Whose keys it is encrypted to: the original envelope recipients (even if it is redirected), or `protectFor`. */
   readonly encryptTo: readonly string[];
   /** The recipients whose plans produced this copy. */
-  readonly plannedFor: readonly string[];
+  readonly originalRecipients: readonly string[];
   /** An additional copy, such as for an archive or a delegate, besides the one that the recipient gets. */
   readonly isExtraCopy?: true;
   /** The link that replaces the attachments in `version`. */
@@ -40,7 +40,7 @@ export interface RecipientTraits {
 interface PartialGroup extends Pick<CopyGroup, 'pass' | 'copy' | 'version' | 'isExtraCopy'> {
   readonly recipients: Map<string, EnvelopeRecipient>;
   readonly encryptTo: Set<string>;
-  readonly plannedFor: string[];
+  readonly originalRecipients: string[];
 }
 
 /**
@@ -78,7 +78,7 @@ export function groupCopies(
         traits.organisation(plan.recipient),
         isExtra,
         isSeparate && addressKey(plan.recipient),
-        mail.checked?.sealers?.find((domain) => copy.deliverTo.endsWith(`@${domain}`)),
+        mail.authResults?.sealers?.find((domain) => copy.deliverTo.endsWith(`@${domain}`)),
       ]);
       const group: PartialGroup = groups.get(key) ?? {
         pass,
@@ -86,14 +86,14 @@ export function groupCopies(
         version,
         recipients: new Map(),
         encryptTo: new Set(),
-        plannedFor: [],
+        originalRecipients: [],
         ...(isExtra && { isExtraCopy: true }),
       };
       groups.set(key, group);
       const recipient = toEnvelopeRecipient(mail, plan.recipient, copy);
       if (!group.recipients.has(recipient.address)) group.recipients.set(recipient.address, recipient);
       group.encryptTo.add(reader);
-      group.plannedFor.push(plan.recipient);
+      group.originalRecipients.push(plan.recipient);
     }
   }
   return [...groups.values()].map((group, index) => ({
@@ -125,12 +125,12 @@ function toEnvelopeRecipient({ header }: PlannedMail, address: string, copy: Cop
 function createUndecryptedMapper(mail: PlannedMail): (version: MessageVersion) => MessageVersion {
   const cache = new Map<MessageVersion, MessageVersion>();
   return (version) => {
-    if (!version.opened) return version;
+    if (!version.isUnwrapped) return version;
     const result = cache.get(version) ?? {
       octets: mail.octets,
       entity: mail.entity,
       verdict: version.verdict,
-      opened: false,
+      isUnwrapped: false,
     };
     cache.set(version, result);
     return result;

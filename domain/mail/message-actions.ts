@@ -9,7 +9,7 @@
  */
 import { accept, type Decider, type Instant, type Timed } from '#domain/kernel/decider.ts';
 
-export const mailStream = (spoolId: string): string => `mail/${spoolId}`;
+export const messageStream = (spoolId: string): string => `mail/${spoolId}`;
 /** The stream for actions on all queued messages for a domain. */
 export const domainQueueStream = (domain: string): string => `mail/to-${domain}`;
 
@@ -53,14 +53,16 @@ export type DomainQueueActed = Timed<{
 
 export interface RecordAction {
   readonly type: 'RecordAction';
-  readonly act: MessageAction | DomainQueueActed;
+  readonly action: MessageAction | DomainQueueActed;
 }
 
 export const messageActionsDecider: Decider<RecordAction, MessageAction | DomainQueueActed, null> = {
   initialState: null,
-  decide: ({ act }) =>
+  decide: ({ action }) =>
     accept(
-      act.type === 'DomainQueueActed' ? act : { ...act, recipients: act.recipients.slice(0, RECIPIENTS_MAX) },
+      action.type === 'DomainQueueActed'
+        ? action
+        : { ...action, recipients: action.recipients.slice(0, RECIPIENTS_MAX) },
     ),
   evolve: () => null,
   schemas: {

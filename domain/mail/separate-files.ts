@@ -66,8 +66,8 @@ export function replaceFilesWithLink(
   const parsed = parseMime(rest);
   if (parsed.kind !== 'continue') throw new Error('the message cannot be parsed after editing');
   return (
-    withBodyNotice(rest, parsed.mail, notice, 'top') ??
-    prependNotice(rest, parsed.mail, notice, newBoundary())
+    withBodyNotice(rest, parsed.value, notice, 'top') ??
+    prependNotice(rest, parsed.value, notice, newBoundary())
   );
 }
 

@@ -11,7 +11,7 @@ import type { FailureName } from '#domain/kernel/outcome.ts';
 import type { CloudRouting } from '#domain/mail/cloud/cloud-routes.ts';
 import type { NoticeTemplate } from '#domain/partners/notices/notice-template.ts';
 import type { MailFacts, Method, RecipientFacts } from '#domain/policy/facts.ts';
-import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
+import type { AuthenticationResults } from '#domain/policy/mail-authentication.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { ExternalSender } from './author.ts';
@@ -19,12 +19,12 @@ import type { AutomaticMessage } from './automatic-message.ts';
 import type { Conversions } from './status/conversions.ts';
 import type { Verdict } from './structure/verdict.ts';
 
-export interface ReceivedMail {
+export interface ReceivedMessage {
   readonly header: SpoolHeader;
   readonly octets: Octets;
 }
 
-export interface ParsedMail extends ReceivedMail {
+export interface ParsedMail extends ReceivedMessage {
   readonly entity: MimeEntity;
 }
 
@@ -41,7 +41,7 @@ export interface ClassifiedMail extends ParsedMail {
   /** The `addressKey` of each recipient in To or Cc. All others are Bcc recipients. */
   readonly visibleRecipients: ReadonlySet<string>;
   /** The authentication results for an incoming message, before any processing. Null if no checks were run. */
-  readonly checked?: CheckedMail | null;
+  readonly authResults?: AuthenticationResults | null;
 }
 
 /** The message as a subset of its recipients gets it: decrypted with their keys, or as received. */
@@ -50,7 +50,7 @@ export interface MessageVersion extends Conversions {
   readonly entity: MimeEntity;
   readonly verdict: Verdict;
   /** The gateway decrypted or unwrapped the message. */
-  readonly opened: boolean;
+  readonly isUnwrapped: boolean;
   /** The names (one word each) of the key files that were imported and removed from the message. */
   readonly removedKeyFiles?: readonly string[];
   /** Any remaining `winmail.dat` has already been unpacked, and is kept only for content that has no MIME equivalent. */
@@ -72,25 +72,25 @@ export interface PlannedMail extends DecryptedMail {
   readonly plans: readonly RecipientPlan[];
 }
 
-/** One message to be queued. `pieces` can be iterated only once. */
+/** One message to be queued. `chunks` can be iterated only once. */
 export interface OutgoingMail {
   /** Stable across repeated runs on the same received message. */
   readonly index: number;
   readonly recipients: readonly EnvelopeRecipient[];
   /** The recipients of the received message that this copy is for. */
-  readonly plannedFor: readonly string[];
+  readonly originalRecipients: readonly string[];
   /** An additional copy besides the recipients' own: a delivery failure alerts an administrator, not the sender. */
   readonly isExtraCopy?: true;
   readonly copy: Copy;
   readonly zone: 'inside' | 'outside';
   readonly sevenBit: boolean;
-  readonly pieces: Iterable<Uint8Array>;
+  readonly chunks: Iterable<Uint8Array>;
   /** The IDs of the certificates or OpenPGP keys that it is encrypted to. */
   readonly encryptedTo?: readonly string[];
-  /** Set if the message goes to a webmail mailbox. `pieces` can then be iterated repeatedly. */
+  /** Set if the message goes to a webmail mailbox. `chunks` can then be iterated repeatedly. */
   readonly mailbox?: MailboxCopy;
   /** This message announces the mailbox copy with this index, and is sent once a server has stored that copy. */
-  readonly follows?: number;
+  readonly mailboxCopyIndex?: number;
   /** For the trace: how the result differs from what was requested. */
   readonly note?: Reason;
 }
@@ -102,7 +102,7 @@ export interface MailboxCopy {
   readonly delivery: object;
   readonly headerBytes: number;
   /** The notification sent to the mailbox owner once the first server has the message, or null to send none now. */
-  readonly announcement: OutgoingNotice | null;
+  readonly notification: OutgoingNotice | null;
 }
 
 /** A recipient whose copy is bounced. */
@@ -158,7 +158,7 @@ export interface OutgoingNotice {
   readonly sender: string | null;
   readonly to: string;
   readonly zone: Zone;
-  readonly pieces: readonly Uint8Array[];
+  readonly chunks: readonly Uint8Array[];
   /** A delivery report quotes the sender's own message instead of this one, which the sender has never seen. */
   readonly reportQuotesOriginal?: true;
   /** The recipients who cannot open the message without a password in this notice. */

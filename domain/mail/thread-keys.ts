@@ -61,7 +61,7 @@ export const TAG_KEY = 'tag:';
  * The key of a message that was only presumed to belong to a protected conversation. It counts for a later message that
  * names no other, and so cannot be checked against the start of the thread.
  */
-export const presumedKey = (id: string): string => `presumed:${id}`;
+export const toFallbackKey = (id: string): string => `presumed:${id}`;
 
 /** The keys under which later messages will refer to this one. */
 export function ownThreadKeys(header: Header): string[] {
@@ -180,5 +180,5 @@ export function readAttachedHeader(octets: Octets, entity: MimeEntity): Header |
     if (start.length >= ATTACHED_BYTES_MAX) break;
   }
   const parsed = parseMime(toOctets(start));
-  return parsed.kind === 'continue' ? parsed.mail.header : null;
+  return parsed.kind === 'continue' ? parsed.value.header : null;
 }

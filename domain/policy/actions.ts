@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { type Reason, reason } from './reasons.ts';
-import { routeName } from './route-name.ts';
+import { routeNameSchema } from './route-name.ts';
 import { EMAIL_EXPECTED } from './schema-problems.ts';
 import { SIGN_IN_METHODS } from './sign-in-methods.ts';
 
@@ -21,7 +21,7 @@ const headerValue = z
   .regex(/^[^\r\n\0]*$/, FIELD_MESSAGES.noLineBreaks);
 const signMethod = z.enum(['smime', 'openpgp']);
 const method = z.enum(['smime', 'openpgp', 'tls', 'pdf', 'webmail']);
-const signIn = z.array(z.enum(SIGN_IN_METHODS)).min(1).max(SIGN_IN_METHODS.length);
+const signInMethodsSchema = z.array(z.enum(SIGN_IN_METHODS)).min(1).max(SIGN_IN_METHODS.length);
 const mailbox = z
   .string()
   .max(320)
@@ -66,7 +66,7 @@ const actionSchema = z.discriminatedUnion('do', [
     /** Encrypts only to keys held by the recipient's mail client. If absent, this applies to incoming mail only. */
     to: z.literal('client').optional(),
     /** How the recipient may sign in to read a webmail message, or to reply to a PDF. Default: with a password. */
-    signIn: signIn.optional(),
+    signIn: signInMethodsSchema.optional(),
     /** For a webmail message, if it is shorter than the retention period. The sender can choose another expiry. */
     expiresAfterDays: z.number().int().min(1).max(3650).optional(),
   }),
@@ -99,7 +99,7 @@ const actionSchema = z.discriminatedUnion('do', [
     /** What to do if the recipient cannot have a webmail mailbox. */
     otherwise: z.enum(['in-the-mail', 'back-to-sender', 'hold']).default('in-the-mail'),
     /** How the recipient may sign in to download the files. Default: with a password. */
-    signIn: signIn.optional(),
+    signIn: signInMethodsSchema.optional(),
   }),
   z.strictObject({ do: z.literal('addHeader'), name: headerName, value: headerValue }),
   z.strictObject({ do: z.literal('deleteHeader'), name: headerName }),
@@ -109,7 +109,7 @@ const actionSchema = z.discriminatedUnion('do', [
   /** Forwards the message, protected for each target as the pass specifies. With `instead`, the original recipient gets no copy. */
   z.strictObject({ do: z.literal('forward'), to: mailboxes, instead: z.boolean().default(false) }),
   /** Sends the copy by the row of `send.routes` with this name, unless the recipient is in one of the gateway's domains. */
-  z.strictObject({ do: z.literal('route'), via: routeName }),
+  z.strictObject({ do: z.literal('route'), via: routeNameSchema }),
   /** Generates missing keys and certificates, whether or not this message needs them. */
   z.strictObject({
     do: z.literal('makeKeys'),
@@ -162,7 +162,7 @@ export const isRedirected = ({ actions }: Pass): boolean =>
   actions.some((action) => action.do === 'forward' && action.instead);
 
 /** The sign-in methods that an action names. */
-export const getSignInMethods = (action: Action): z.infer<typeof signIn> | undefined =>
+export const getSignInMethods = (action: Action): z.infer<typeof signInMethodsSchema> | undefined =>
   'signIn' in action ? action.signIn : undefined;
 
 export const ACTION_NAMES: readonly string[] = Object.keys(CARDINALITY);

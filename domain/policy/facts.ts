@@ -4,7 +4,7 @@
  */
 
 import type { Zone } from '#domain/formats/smtp/envelope.ts';
-import type { MailForm } from '#domain/pki/partners/partner.ts';
+import type { MessageFormat } from '#domain/pki/partners/partner.ts';
 import type { ContentFacts } from './content-facts.ts';
 import type { FirstDecision } from './first-decision.ts';
 import type { CheckResults } from './mail-authentication.ts';
@@ -185,7 +185,7 @@ export interface FailedLookup {
 }
 
 /** Why no SMS can be sent. `directory-pending`: a directory may have the number, but has not responded. */
-export type SmsObstacle = 'no-provider' | 'no-number' | 'country-not-allowed' | 'directory-pending';
+export type SmsUnavailableReason = 'no-provider' | 'no-number' | 'country-not-allowed' | 'directory-pending';
 
 /** How a mail server must be authenticated. `listed`: by its certificate, on a route that an operator has approved. */
 export type VerifiedTlsLevel = 'dane' | 'mta-sts' | 'listed';
@@ -256,7 +256,7 @@ export interface RecipientFacts {
   /** Absent means false. */
   readonly hasWebmailAccount?: boolean;
   /** Whether the recipient can be sent an SMS. Absent if there is no SMS provider. */
-  readonly sms?: 'possible' | SmsObstacle;
+  readonly sms?: 'possible' | SmsUnavailableReason;
   /** The results of key server lookups, for the trace; absent if none was queried. */
   readonly keySearch?: Reason;
   readonly failedLookups?: readonly FailedLookup[];
@@ -275,7 +275,7 @@ export interface RecipientFacts {
   /** The recipient has a key, but discovery may supply another kind if the rule does not allow this one. */
   readonly mayUseDomainKey?: true;
   /** The message format that an operator chose for this partner. If absent, only the rules decide. */
-  readonly form?: MailForm | undefined;
+  readonly form?: MessageFormat | undefined;
   /** The partner's profile, if it allows only S/MIME with specific algorithms. */
   readonly exactProfile?: string | undefined;
 }

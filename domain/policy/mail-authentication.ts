@@ -27,14 +27,14 @@ export const parseAuthResult = (result: unknown): AuthResult =>
  * The checks that show the envelope sender to be forged, or null if it is safe to send a bounce there. An SPF pass
  * takes precedence, because SPF checks that very address: a mailing list fails DMARC but uses its own envelope sender.
  */
-export function findSenderForgery(checked: CheckedMail | null | undefined): string | null {
-  if (!checked || checked.words.spf === 'pass') return null;
-  const { spf, dmarc } = checked.words;
+export function findSenderForgery(authResults: AuthenticationResults | null | undefined): string | null {
+  if (!authResults || authResults.words.spf === 'pass') return null;
+  const { spf, dmarc } = authResults.words;
   const failures = [...(spf === 'fail' ? ['SPF fail'] : []), ...(dmarc === 'fail' ? ['DMARC fail'] : [])];
   return failures.join(', ') || null;
 }
 
-export interface CheckedMail {
+export interface AuthenticationResults {
   /** The result keyword of each check. */
   readonly words: CheckResults;
   /** The value of `Authentication-Results:`, folded, without the final line break (RFC 8601). */

@@ -3,10 +3,15 @@
  * docs/development/adr/0022-messages-are-codes.md. Pure.
  */
 import type { FailureName } from '#domain/kernel/outcome.ts';
-import { type CodeOf, createFormatter, type Message, type Params } from '#domain/kernel/text/message.ts';
+import {
+  type CatalogueCode,
+  createFormatter,
+  type Message,
+  type Params,
+} from '#domain/kernel/text/message.ts';
 import catalogue from '#locales/en/admin/reasons.json' with { type: 'json' };
 
-type ReasonCode = CodeOf<typeof catalogue>;
+type ReasonCode = CatalogueCode<typeof catalogue>;
 
 /** A string has no translation: an error from another system, or a reason that was stored before reasons had codes. */
 export type Reason = Message | string;

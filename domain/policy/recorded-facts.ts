@@ -3,14 +3,14 @@
  *
  * Plain objects, arrays and JSON primitives are stored as they are; Sets, Maps, dates, byte arrays and big integers get
  * a type marker. A fact that is a function of a name, such as a header lookup, is stored with the results it returned
- * during recording. Once parsed, it returns those results and throws `NotRecorded` for any other name. Pure.
+ * during recording. Once parsed, it returns those results and throws `NotRecordedError` for any other name. Pure.
  */
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 
 type FactLookup = (name: string) => unknown;
 
 /** A replayed rule needs a fact that was not recorded when the message was decided. */
-export class NotRecorded extends Error {
+export class NotRecordedError extends Error {
   readonly code = 'not-recorded';
   readonly factName: string;
   constructor(factName: string) {
@@ -128,6 +128,6 @@ function decode(value: unknown): unknown {
 const recordedFunction =
   (results: ReadonlyMap<string, unknown>): FactLookup =>
   (name) => {
-    if (!results.has(name)) throw new NotRecorded(name);
+    if (!results.has(name)) throw new NotRecordedError(name);
     return results.get(name);
   };

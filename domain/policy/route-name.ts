@@ -3,4 +3,4 @@
 import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 
-export const routeName = z.string().regex(/^[a-z0-9][a-z0-9._-]{0,62}$/, FIELD_MESSAGES.routeName);
+export const routeNameSchema = z.string().regex(/^[a-z0-9][a-z0-9._-]{0,62}$/, FIELD_MESSAGES.routeName);

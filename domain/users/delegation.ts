@@ -29,7 +29,9 @@ export interface Delegation {
   readonly withPrivate: boolean;
 }
 
-export type DelegationCommand = Timed<({ type: 'AppointDeputy' } & Delegation) | { type: 'DismissDeputy' }>;
+export type DelegationCommand = Timed<
+  ({ type: 'AppointDelegate' } & Delegation) | { type: 'RemoveDelegate' }
+>;
 
 export type DelegationEvent = Timed<({ type: 'DeputyAppointed' } & Delegation) | { type: 'DeputyDismissed' }>;
 
@@ -50,7 +52,7 @@ export const delegationDecider: Decider<
 
   decide(command, state) {
     const { at } = command;
-    if (command.type === 'DismissDeputy')
+    if (command.type === 'RemoveDelegate')
       return state === null || state.until <= at
         ? refuse('no-deputy')
         : accept({ type: 'DeputyDismissed', at });

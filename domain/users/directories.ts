@@ -7,7 +7,7 @@
  */
 
 import { z } from 'zod';
-import { addressKey, domainOf } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import {
   accept,
   type Decider,
@@ -51,7 +51,7 @@ export type DirectoryLookup = z.infer<typeof directoryLookupSchema>;
 /** A domain matches all its addresses, but not those of its subdomains. */
 export function isLookupPartner({ partners }: DirectoryLookup, address: string): boolean {
   const key = addressKey(address);
-  const domain = domainOf(key);
+  const domain = getDomain(key);
   return partners.some((partner) =>
     partner.includes('@') ? addressKey(partner) === key : partner.toLowerCase() === domain,
   );

@@ -34,10 +34,10 @@ export type MailDomainCommand = Timed<
       /** Defaults to the first organisation. */
       organisation?: string;
     }
-  | { type: 'ChooseOrganisation'; organisation: string }
+  | { type: 'AssignOrganisation'; organisation: string }
   | { type: 'ChangeMailDomain'; settings: MailDomainSettings }
-  | { type: 'ChooseRecipientCheck'; check: RecipientCheck }
-  | { type: 'ChoosePublication'; published: boolean }
+  | { type: 'SetRecipientCheck'; check: RecipientCheck }
+  | { type: 'SetKeyPublication'; published: boolean }
   | { type: 'RemoveMailDomain' }
 >;
 
@@ -56,7 +56,7 @@ export type MailDomainRefusal = 'already-ours' | 'not-ours' | 'not-a-domain';
 export type MailDomain =
   | { readonly status: 'absent' | 'removed' }
   | {
-      readonly status: 'ours';
+      readonly status: 'active';
       readonly domain: string;
       readonly settings: MailDomainSettings;
       /** Absent for the first organisation. */
@@ -84,7 +84,7 @@ export const mailDomainDecider: Decider<MailDomainCommand, MailDomainEvent, Mail
 
   decide(command, state) {
     if (command.type === 'AddMailDomain') {
-      if (state.status === 'ours') return refuse('already-ours');
+      if (state.status === 'active') return refuse('already-ours');
       if (!CANONICAL_DOMAIN.test(command.domain)) return refuse('not-a-domain');
       const settings = pickSettings(command.settings);
       const { domain, organisation = FIRST_ORGANISATION, at } = command;
@@ -93,24 +93,24 @@ export const mailDomainDecider: Decider<MailDomainCommand, MailDomainEvent, Mail
       if (organisation !== FIRST_ORGANISATION) events.push({ type: 'OrganisationChosen', organisation, at });
       return accept(...events);
     }
-    if (state.status !== 'ours') return refuse('not-ours');
+    if (state.status !== 'active') return refuse('not-ours');
     switch (command.type) {
       case 'ChangeMailDomain': {
         const settings = pickSettings(command.settings);
         if (isSameSettings(settings, state.settings)) return accept();
         return accept({ type: 'MailDomainChanged', settings, at: command.at });
       }
-      case 'ChooseOrganisation': {
+      case 'AssignOrganisation': {
         const { organisation, at } = command;
         if (organisation === (state.organisation ?? FIRST_ORGANISATION)) return accept();
         return accept({ type: 'OrganisationChosen', organisation, at });
       }
-      case 'ChooseRecipientCheck': {
+      case 'SetRecipientCheck': {
         const { check, at } = command;
         if (check === (state.recipientCheck ?? DEFAULT_RECIPIENT_CHECK)) return accept();
         return accept({ type: 'RecipientCheckChosen', check, at });
       }
-      case 'ChoosePublication': {
+      case 'SetKeyPublication': {
         const { published, at } = command;
         if (published === (state.published ?? true)) return accept();
         return accept({ type: 'PublicationChosen', published, at });
@@ -123,15 +123,15 @@ export const mailDomainDecider: Decider<MailDomainCommand, MailDomainEvent, Mail
   evolve(state, event) {
     switch (event.type) {
       case 'MailDomainAdded':
-        return { status: 'ours', domain: event.domain, settings: event.settings };
+        return { status: 'active', domain: event.domain, settings: event.settings };
       case 'MailDomainChanged':
-        return state.status === 'ours' ? { ...state, settings: event.settings } : state;
+        return state.status === 'active' ? { ...state, settings: event.settings } : state;
       case 'OrganisationChosen':
-        return state.status === 'ours' ? { ...state, organisation: event.organisation } : state;
+        return state.status === 'active' ? { ...state, organisation: event.organisation } : state;
       case 'RecipientCheckChosen':
-        return state.status === 'ours' ? { ...state, recipientCheck: event.check } : state;
+        return state.status === 'active' ? { ...state, recipientCheck: event.check } : state;
       case 'PublicationChosen':
-        return state.status === 'ours' ? { ...state, published: event.published } : state;
+        return state.status === 'active' ? { ...state, published: event.published } : state;
       case 'MailDomainRemoved':
         return { status: 'removed' };
     }

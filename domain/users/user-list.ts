@@ -22,7 +22,7 @@ const PART_BYTES_MAX = 500 * 1024; // Half the maximum event size.
 
 export type UserListCommand = Timed<
   | {
-      type: 'ImportPeopleList';
+      type: 'ImportUserList';
       list: string;
       kind: ListKind;
       /** The stream version against which the change was computed. */
@@ -39,7 +39,7 @@ export type UserListCommand = Timed<
       confirmed: boolean;
       directory?: string;
     }
-  | { type: 'RemovePeopleList' }
+  | { type: 'RemoveUserList' }
 >;
 
 export type UserListEvent = Timed<
@@ -73,7 +73,7 @@ export const userListDecider: Decider<UserListCommand, UserListEvent, UserList, 
 
   decide(command, before) {
     const { at } = command;
-    if (command.type === 'RemovePeopleList')
+    if (command.type === 'RemoveUserList')
       return before.kind === null ? accept() : accept({ type: 'PeopleListRemoved', at });
     const { list, kind, version, set, gone, size, losing, confirmed, directory } = command;
     if (before.kind !== null && before.kind !== kind) return refuse('list-of-other-kind');

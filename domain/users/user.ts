@@ -62,18 +62,18 @@ export type UserCommand = Timed<
       /** Set when a directory enrols the user. Never re-enrols a user whom an operator removed. */
       link?: DirectoryLink;
     }
-  | { type: 'ChangePerson'; name: string; language: Language }
-  | { type: 'EquipWithSmime'; smime: SmimeKeys }
-  | { type: 'EquipWithOpenPgp'; openPgp: OpenPgpKeyRef }
+  | { type: 'UpdateUser'; name: string; language: Language }
+  | { type: 'ProvisionSmime'; smime: SmimeKeys }
+  | { type: 'ProvisionOpenPgp'; openPgp: OpenPgpKeyRef }
   /** A null link means that operators manage the seat, regardless of any directory. */
-  | { type: 'LinkPerson'; link: DirectoryLink | null }
+  | { type: 'LinkUser'; link: DirectoryLink | null }
   | {
-      type: 'RetirePerson';
+      type: 'RetireUser';
       directory: string;
       /** The user's new address, or null if they have left. */
       now: string | null;
     }
-  | { type: 'RemovePerson' }
+  | { type: 'RemoveUser' }
 >;
 
 /** "Person" in the stored event names means a user, and "equipped" means provisioned with keys. */
@@ -146,33 +146,32 @@ export const userDecider: Decider<UserCommand, UserEvent, User, UserRefusal> = {
     }
     if (user.status !== 'enrolled') {
       const { type } = command;
-      const isAlreadyRemoved =
-        user.status === 'removed' && (type === 'RetirePerson' || type === 'RemovePerson');
+      const isAlreadyRemoved = user.status === 'removed' && (type === 'RetireUser' || type === 'RemoveUser');
       // Removal by an operator overrides retirement, so the directory can no longer restore the user.
-      if (type === 'RemovePerson' && isAlreadyRemoved && user.retired)
+      if (type === 'RemoveUser' && isAlreadyRemoved && user.retired)
         return accept({ type: 'PersonRemoved', at: command.at });
       return isAlreadyRemoved ? accept() : refuse('not-enrolled');
     }
     switch (command.type) {
-      case 'ChangePerson': {
+      case 'UpdateUser': {
         const { name, language, at } = command;
         if (!isValidDisplayName(name)) return refuse('malformed-name');
         if (name === user.name && language === user.language) return accept();
         return accept({ type: 'PersonChanged', name, language, at });
       }
-      case 'EquipWithSmime':
+      case 'ProvisionSmime':
         return accept({ type: 'PersonEquippedWithSmime', smime: command.smime, at: command.at });
-      case 'EquipWithOpenPgp':
+      case 'ProvisionOpenPgp':
         return accept({ type: 'PersonEquippedWithOpenPgp', openPgp: command.openPgp, at: command.at });
-      case 'LinkPerson': {
+      case 'LinkUser': {
         const { link, at } = command;
         const isUnchanged = JSON.stringify(link) === JSON.stringify(user.link);
         return isUnchanged ? accept() : accept({ type: 'PersonLinked', link, at });
       }
-      case 'RetirePerson':
+      case 'RetireUser':
         if (user.link?.directory !== command.directory) return refuse('of-another-directory');
         return accept({ type: 'PersonRetired', now: command.now, at: command.at });
-      case 'RemovePerson':
+      case 'RemoveUser':
         return accept({ type: 'PersonRemoved', at: command.at });
     }
   },

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { MessagePage } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
 import { addDomain, ScratchCluster } from '#test/support/cluster/run-cluster.ts';
@@ -67,7 +67,7 @@ describe('a pair without a witness', () => {
       members.some((m) => m.role === 'standby' && m.peerAddress === moved && m.alive);
     await cluster.settled(voter, there);
     const answersThere = async (): Promise<boolean> => {
-      const { silent } = await voter.admin.query<MailPage>('mails.list', {
+      const { silent } = await voter.admin.query<MessagePage>('mails.list', {
         search: 'nobody@partner.example',
       });
       return silent.length === 0;

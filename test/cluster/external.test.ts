@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { authorityFile } from '#node/cluster/membership/authorities/node-certificates.ts';
+import { caCertificateFile } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { checkBeforeInit, checkBeforeJoin } from '#node/cluster/membership/etcd/external-etcd.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
@@ -149,7 +149,7 @@ describe('an external etcd', () => {
     const [first, second] = cluster.gateways;
     const gone = await cluster.status(second!);
     const trusted = (name: 'gateway' | 'client') =>
-      readFileSync(authorityFile(first!.layout.cluster, name), 'utf8');
+      readFileSync(caCertificateFile(first!.layout.cluster, name), 'utf8');
     const gatewayCas = trusted('gateway');
     const etcdCas = trusted('client');
     await second!.stop();

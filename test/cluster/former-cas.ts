@@ -7,7 +7,10 @@ import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { issueCertificates } from '#node/cluster/membership/authorities/issue-certificates.ts';
-import { authorityFile, certificateToPem } from '#node/cluster/membership/authorities/node-certificates.ts';
+import {
+  caCertificateFile,
+  certificateToPem,
+} from '#node/cluster/membership/authorities/node-certificates.ts';
 import type { NodeCertificate } from '#node/cluster/membership/certificate-names.ts';
 import type { KnownMember } from '#node/cluster/membership/cluster-file.ts';
 import { urlToEndpoint } from '#node/cluster/membership/etcd/local-etcd.ts';
@@ -31,7 +34,7 @@ export async function forge(thief: Layout, victim: KnownMember): Promise<Forged>
   const spki = publicKey.export({ format: 'der', type: 'spki' });
   const authorityOf = (name: 'gateway' | 'peer' | 'client') => ({
     series: FIRST_SERIES,
-    certificate: new X509Certificate(readFileSync(authorityFile(thief.cluster, name))).raw.toString(
+    certificate: new X509Certificate(readFileSync(caCertificateFile(thief.cluster, name))).raw.toString(
       'base64url',
     ),
   });
@@ -70,7 +73,7 @@ export async function opened(
   target: KnownMember,
   member: Pick<Layout, 'cluster'>,
 ): Promise<Opened> {
-  const ca = (name: 'gateway' | 'client') => readFileSync(authorityFile(member.cluster, name), 'utf8');
+  const ca = (name: 'gateway' | 'client') => readFileSync(caCertificateFile(member.cluster, name), 'utf8');
   const address = urlToEndpoint(target.etcdClient);
   const credentials = { ca: ca('client'), certificate: certificates['etcd-root'], key };
   const access = new EtcdAdministration({ endpoints: [address], credentials });

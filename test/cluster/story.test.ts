@@ -149,7 +149,7 @@ describe('a cluster of three', () => {
       return names.includes(`data-key/person/${ALICE}`);
     };
     const hasTraces = ({ layout }: Gateway): boolean =>
-      globSync([join(layout.trace, '*.jsonl'), join(layout.traceCopies, '*/*.jsonl')]).some((path) =>
+      globSync([join(layout.trace, '*.jsonl'), join(layout.traceReplicas, '*/*.jsonl')]).some((path) =>
         readFileSync(path).includes(ALICE),
       );
     assert.deepEqual([await hasDataKey(third), hasTraces(third)], [true, true]);

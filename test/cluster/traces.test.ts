@@ -11,7 +11,7 @@ import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type {
   MailFlow,
-  MailPage,
+  MessagePage,
   MessageTraceResult,
 } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { ClusterQuarantineList } from '#node/admin/features/mail/queue/queue-types.ts';
@@ -52,18 +52,18 @@ async function accepted(gateway: Gateway, from: string): Promise<string> {
 }
 
 /** Waits until a search on this gateway satisfies the predicate. */
-async function found(on: Gateway, holds: (page: MailPage) => boolean): Promise<MailPage> {
-  let page: MailPage | null = null;
+async function found(on: Gateway, holds: (page: MessagePage) => boolean): Promise<MessagePage> {
+  let page: MessagePage | null = null;
   const asked = async (): Promise<boolean> => {
-    page = await on.admin.query<MailPage>('mails.list', { search: '@partner.example' });
+    page = await on.admin.query<MessagePage>('mails.list', { search: '@partner.example' });
     return holds(page);
   };
   await until(asked, WITHIN_MS, () => `${JSON.stringify(page, null, 1)}\n${cluster.output()}`);
-  return page as unknown as MailPage;
+  return page as unknown as MessagePage;
 }
 
 /** `<id> <gateway>` of each row. */
-const origins = ({ rows }: MailPage): string[] =>
+const origins = ({ rows }: MessagePage): string[] =>
   rows.map(({ spoolId, gateways }) =>
     [spoolId, ...gateways.map(({ name, isCopy }) => (isCopy ? `${name} copy` : name))].join(' '),
   );
@@ -143,7 +143,7 @@ describe('the traces of a cluster', () => {
     const spoolId = mails.get('gw-3')!;
     const copied = (): boolean =>
       [first, second].some(({ layout }) => {
-        const path = join(layout.traceCopies, node, 'send.jsonl');
+        const path = join(layout.traceReplicas, node, 'send.jsonl');
         return existsSync(path) && readFileSync(path, 'utf8').includes(spoolId);
       });
     await until(copied, WITHIN_MS, () => cluster.output());

@@ -20,14 +20,14 @@ const RATE_LIMIT_RETRIES = 15;
 const RATE_LIMIT_WAIT_MS = 2_000; // The longest Retry-After, which the lowest limit causes.
 
 /** The refusals that the operator can override: by re-authenticating, or by giving up the option to downgrade. */
-export type ConfirmableRefusal = 'needs-confirmation' | 'ends-downgrade';
+export type ConfirmableErrorCode = 'needs-confirmation' | 'ends-downgrade';
 
 /** Each resolves to whether the operator has confirmed. */
-const prompts = new Map<ConfirmableRefusal, () => Promise<boolean>>();
+const prompts = new Map<ConfirmableErrorCode, () => Promise<boolean>>();
 
 /** Returns a function that removes the prompt. */
 export function setConfirmationPrompt(
-  refusal: ConfirmableRefusal,
+  refusal: ConfirmableErrorCode,
   prompt: () => Promise<boolean>,
 ): () => void {
   prompts.set(refusal, prompt);
@@ -36,7 +36,7 @@ export function setConfirmationPrompt(
 
 /** Handles calls that get this refusal: prompts the operator once, then repeats the call with the refusal in its context. */
 const confirmationLink =
-  (refusal: ConfirmableRefusal): TRPCLink<AdminRouter> =>
+  (refusal: ConfirmableErrorCode): TRPCLink<AdminRouter> =>
   () =>
   ({ op, next }) =>
     observable((observer) => {

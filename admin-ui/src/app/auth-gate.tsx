@@ -4,7 +4,7 @@ import { Center, Loader, Stack } from '@mantine/core';
 import { Outlet } from '@tanstack/react-router';
 import { lazy, Suspense, useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { type ConfirmableRefusal, setConfirmationPrompt } from '#ui/api/client.ts';
+import { type ConfirmableErrorCode, setConfirmationPrompt } from '#ui/api/client.ts';
 import { VIEWED_AT } from '#ui/api/past.ts';
 import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { CALLBACK_QUERY } from '#ui/auth/provider-redirect.ts';
@@ -14,7 +14,7 @@ import { PageHeader } from '#ui/components/layout.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { Shell } from './shell.tsx';
 
-const PastPages = lazy(() => import('./past-pages.tsx'));
+const PointInTimeView = lazy(() => import('./past-pages.tsx'));
 const PasswordForm = lazy(async () => ({
   default: (await import('#ui/auth/password-form.tsx')).PasswordForm,
 }));
@@ -69,7 +69,7 @@ function Pages({ mustSetUpFactor }: { mustSetUpFactor: boolean }) {
   if (VIEWED_AT !== null)
     return (
       <Suspense>
-        <PastPages at={VIEWED_AT} />
+        <PointInTimeView at={VIEWED_AT} />
       </Suspense>
     );
   return (
@@ -85,7 +85,7 @@ const CONFIRM_DIALOGS = {
 };
 
 /** Shows a single dialog while any call with this refusal is waiting for the operator. */
-function ConfirmationPrompt({ refusal }: { refusal: ConfirmableRefusal }) {
+function ConfirmationPrompt({ refusal }: { refusal: ConfirmableErrorCode }) {
   const ConfirmDialog = CONFIRM_DIALOGS[refusal];
   const [dialog, setDialog] = useState<{ settle(isConfirmed: boolean): void } | null>(null);
   useEffect(() => {

@@ -18,7 +18,7 @@ import { Caption, RowTitle } from '#ui/components/text.tsx';
 
 const RETRY_MS = 100; // The server already waits a second before it reports that it is still reading.
 
-export default function PastPages({ at }: { at: string }) {
+export default function PointInTimeView({ at }: { at: string }) {
   const { t } = useTranslation();
   const session = useSession();
   const page = useLocation({ select: ({ href }) => href });

@@ -42,7 +42,7 @@ export default function ConfirmDialog({ onAnswer }: { onAnswer(isConfirmed: bool
           />
         )}
         {method === 'provider' && factors && !(needsLocalFactor && hasFactor) && (
-          <ConfirmAtProvider isAlternative={hasFactor} onAuthenticated={onAuthenticated} />
+          <SsoReauthentication isAlternative={hasFactor} onAuthenticated={onAuthenticated} />
         )}
       </Stack>
     </Dialog>
@@ -50,7 +50,7 @@ export default function ConfirmDialog({ onAnswer }: { onAnswer(isConfirmed: bool
 }
 
 /** Uses a new tab, so that this one keeps its form input and the pending call. */
-function ConfirmAtProvider({
+function SsoReauthentication({
   isAlternative,
   onAuthenticated,
 }: {

@@ -32,7 +32,7 @@ function useCredentials({ isSignIn, initialStep, onAuthenticated }: CredentialsF
   });
   const [step, setStep] = useState<SecondStep | null>(initialStep ?? null);
   const submit = useMutation({
-    async mutationFn(method: 'typed' | 'passkey'): Promise<SignInResult> {
+    async mutationFn(method: 'credentials' | 'passkey'): Promise<SignInResult> {
       const passkey = method === 'passkey' ? await signWithPasskey(step?.passkeys ?? null) : null;
       const isPasskeyOnly = passkey !== null && step === null;
       const credentials = {
@@ -66,7 +66,7 @@ export function CredentialsForm(props: CredentialsFormProps) {
     <StackForm
       onSubmit={(event) => {
         event.preventDefault();
-        submit.mutate('typed');
+        submit.mutate('credentials');
       }}
     >
       {step === null && isSignIn && (
@@ -105,7 +105,7 @@ export function CredentialsForm(props: CredentialsFormProps) {
         <Rejection result={submit.data} isPasskey={submit.variables === 'passkey'} isSignIn={isSignIn} />
       )}
       <ErrorNotice error={submit.error} />
-      <Button type="submit" loading={isSubmittingWith('typed')}>
+      <Button type="submit" loading={isSubmittingWith('credentials')}>
         {t(isSignIn ? 'signIn.action' : 'confirm.action')}
       </Button>
       {supportsPasskeys() && (step ? step.passkeys.length > 0 : allowPasskey) && (

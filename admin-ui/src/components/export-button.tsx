@@ -25,7 +25,7 @@ interface ExportButtonProps<Row> {
 interface SavedPart<Row> {
   readonly part: number;
   readonly count: number;
-  readonly gaps: readonly string[];
+  readonly warnings: readonly string[];
   readonly fetchRest: PartialRows<Row>['fetchRest'];
 }
 
@@ -37,22 +37,22 @@ export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row
       const result = await fetchRows();
       const {
         rows: partRows,
-        gaps = [],
+        warnings = [],
         fetchRest,
       }: PartialRows<Row> = 'rows' in result ? result : { rows: result };
       const nameParts = [
         name,
         ...(fetchRest || part > 1 ? [t('list.part', { part })] : []),
-        ...(gaps.length > 0 ? [t('list.incomplete')] : []),
+        ...(warnings.length > 0 ? [t('list.incomplete')] : []),
       ];
       saveBlob(
         `${nameParts.join(', ')}.csv`,
         new Blob([toCsv(partRows, columns, locale())], { type: 'text/csv' }),
       );
-      setSaved({ count: partRows.length, gaps, fetchRest, part });
+      setSaved({ count: partRows.length, warnings, fetchRest, part });
     },
   });
-  const { count, gaps = [], fetchRest, part = 0 } = saved ?? {};
+  const { count, warnings = [], fetchRest, part = 0 } = saved ?? {};
   return (
     <>
       <SubtleButton
@@ -63,10 +63,10 @@ export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row
       >
         {t('list.export')}
       </SubtleButton>
-      {(fetchRest || gaps.length > 0) && (
+      {(fetchRest || warnings.length > 0) && (
         <Box w="100%">
           <Notice tone="warn" title={t('list.notAll')}>
-            {[...(fetchRest ? [t('list.cut', { part, count })] : []), ...gaps].join(' ')}
+            {[...(fetchRest ? [t('list.cut', { part, count })] : []), ...warnings].join(' ')}
             {fetchRest && (
               <SecondaryButton
                 display="block"

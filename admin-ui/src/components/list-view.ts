@@ -29,7 +29,7 @@ export interface Column<Row> {
 export interface PartialRows<Row> {
   readonly rows: readonly Row[];
   /** Sentences that describe what is missing from the rows. */
-  readonly gaps?: readonly string[];
+  readonly warnings?: readonly string[];
   /** Fetches the following rows. Absent if there are none. */
   readonly fetchRest?: () => Promise<PartialRows<Row>>;
 }
@@ -141,7 +141,7 @@ export async function fetchByCursor<Row>(
   } while (next !== null && batches.length < maxBatches);
   return {
     rows: batches.flatMap(({ rows }) => rows),
-    gaps: [...new Set(batches.flatMap(({ gaps = [] }) => gaps))],
+    warnings: [...new Set(batches.flatMap(({ warnings = [] }) => warnings))],
     ...(next !== null && { fetchRest: () => fetchByCursor(fetchPage, maxBatches, next) }),
   };
 }

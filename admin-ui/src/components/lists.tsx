@@ -90,7 +90,7 @@ export function DataTable<Row>(props: DataTableProps<Row>) {
           <ExportButton
             name={name}
             columns={columns}
-            rows={() => ({ rows: matching, gaps: truncationNote ? [truncationNote] : [] })}
+            rows={() => ({ rows: matching, warnings: truncationNote ? [truncationNote] : [] })}
           />
         </div>
       )}

@@ -34,7 +34,7 @@ export interface RecordList<Row> {
   /** The prefix of the field texts. */
   readonly topic: string;
   /** The prefix of `list`, `add`, `edit`, `delete`, `deleteText` and `none`. Defaults to the topic. */
-  readonly texts?: string;
+  readonly textPrefix?: string;
   readonly rows: readonly Row[];
   readonly fields: readonly Field[];
   /** The values that a new row starts with. */
@@ -71,7 +71,7 @@ export function RowDialog<Row extends ConfigRecord>({
 }) {
   const { t } = useTranslation();
   const { list } = action;
-  const { topic, texts = topic } = list;
+  const { topic, textPrefix = topic } = list;
   const previous = action.row;
   const others = list.rows.filter((row) => row !== previous);
   const [position, setPosition] = useState(previous ? String(list.rows.indexOf(previous)) : '');
@@ -90,8 +90,8 @@ export function RowDialog<Row extends ConfigRecord>({
   if (action.kind === 'delete')
     return (
       <ReasonDialog
-        title={t(`${texts}.delete`, { name: list.getLabel(action.row) })}
-        explanation={t(`${texts}.deleteText`)}
+        title={t(`${textPrefix}.delete`, { name: list.getLabel(action.row) })}
+        explanation={t(`${textPrefix}.deleteText`)}
         action={t('record.delete')}
         dangerous
         needsReason={false}
@@ -115,7 +115,7 @@ export function RowDialog<Row extends ConfigRecord>({
   return (
     <RecordDialog
       topic={topic}
-      title={t(previous ? `${texts}.edit` : `${texts}.add`)}
+      title={t(previous ? `${textPrefix}.edit` : `${textPrefix}.add`)}
       fields={list.fields}
       record={previous ?? list.blank}
       validate={(row, fieldTexts) => list.validate?.(row as Row, others, fieldTexts, previous) ?? {}}
@@ -169,7 +169,7 @@ export function RecordTable<Row extends ConfigRecord>({
 }: RecordTableProps<Row>) {
   const { t } = useTranslation();
   const [action, setAction] = useState<RowAction<Row> | null>(null);
-  const { topic, texts = topic, canEdit, isOrdered } = list;
+  const { topic, textPrefix = topic, canEdit, isOrdered } = list;
   const numberColumn: Column<Row> = {
     label: t('record.number'),
     value: (row) => list.rows.indexOf(row) + 1,
@@ -189,14 +189,14 @@ export function RecordTable<Row extends ConfigRecord>({
   return (
     <>
       <DataTable
-        name={t(`${texts}.list`)}
-        title={t(`${texts}.list`)}
+        name={t(`${textPrefix}.list`)}
+        title={t(`${textPrefix}.list`)}
         aside={
           <Group gap="xs">
             {aside}
             {canEdit && (
               <AddButton size="xs" onClick={() => setAction({ list, kind: 'edit' })}>
-                {t(`${texts}.add`)}
+                {t(`${textPrefix}.add`)}
               </AddButton>
             )}
           </Group>
@@ -208,7 +208,7 @@ export function RecordTable<Row extends ConfigRecord>({
         rowActions={canEdit ? rowActions : undefined}
         empty={
           <BodyText px="md" pb="md">
-            {t(`${texts}.none`)}
+            {t(`${textPrefix}.none`)}
           </BodyText>
         }
       />

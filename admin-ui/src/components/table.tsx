@@ -55,7 +55,7 @@ export function Table<Row>(props: TableProps<Row> & Sorting) {
           <tr data-label={props.onOrderChange && t('list.order')}>
             {bulkActions && (
               <th className="sg-select">
-                <SelectBox
+                <RowCheckbox
                   label={t('list.selectAll')}
                   checked={selected.length > 0 && selected.length === selectable.length}
                   mixed={selected.length > 0 && selected.length < selectable.length}
@@ -91,7 +91,7 @@ export function Table<Row>(props: TableProps<Row> & Sorting) {
               {bulkActions && (
                 <td className="sg-select">
                   {isSelectable(row) && (
-                    <SelectBox
+                    <RowCheckbox
                       label={t('list.select', { name: getRowLabel(row) })}
                       checked={selected.includes(row)}
                       onChange={(checked) =>
@@ -179,14 +179,14 @@ function Heading<Row>({ column, order = '', onOrderChange }: { column: Column<Ro
   );
 }
 
-interface SelectBoxProps {
+interface RowCheckboxProps {
   readonly label: string;
   readonly checked: boolean;
   readonly mixed?: boolean;
   onChange(checked: boolean): void;
 }
 
-function SelectBox({ label, checked, mixed = false, onChange }: SelectBoxProps) {
+function RowCheckbox({ label, checked, mixed = false, onChange }: RowCheckboxProps) {
   return (
     <label>
       <input

@@ -90,8 +90,8 @@ function writeDraft({ settings }: Invitation): void {
   if (document.hasIn(['cluster', 'site'])) document.deleteIn(['cluster', 'site']);
   writeDurable(DRAFT_SETTINGS_FILE, String(document));
   const missing = listPaths(settingsSchema, loadSettings(DRAFT_SETTINGS_FILE, undefined))
-    .filter(({ entry, path }) => entry[0] !== 'data' && !existsSync(path))
-    .map(({ entry, path }) => `\n  ${path} (${entry.join('.')})`);
+    .filter(({ keyPath, path }) => keyPath[0] !== 'data' && !existsSync(path))
+    .map(({ keyPath, path }) => `\n  ${path} (${keyPath.join('.')})`);
   if (missing.length > 0)
     throw new ContainerError(
       `The settings refer to files that are missing here. Copy them in, then join again:${missing.join('')}`,

@@ -17,7 +17,7 @@ import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { takeLock } from '#node/host/supervisor/process-lock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { parseSettingsText } from '#node/platform/config/load-settings.ts';
-import { NEVER_INSIDE_VARIABLE } from '#node/platform/config/open-relay-guard.ts';
+import { UNTRUSTED_ADDRESSES_ENV } from '#node/platform/config/open-relay-guard.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
@@ -92,7 +92,7 @@ export async function runContainer(): Promise<number> {
   }
   if (stopping.signal.aborted) return 0;
   if (process.env.SEALGATE_HOST_IS_INSIDE !== 'yes')
-    process.env[NEVER_INSIDE_VARIABLE] = listPortMappingAddresses().join(' ');
+    process.env[UNTRUSTED_ADDRESSES_ENV] = listPortMappingAddresses().join(' ');
   process.env.SEALGATE_DEMO_WEBMAIL_ADDRESS = '0.0.0.0'; // A port mapping cannot reach the loopback address.
   const layout = containerLayout();
   const args = findWitness(layout) ? ['witness', 'start'] : ['start'];

@@ -25,7 +25,7 @@ function formatAdminUiLines(
 
 function formatStatusLines(status: ConsoleStatus | null): string[] {
   if (!status) return ['Waiting for the network (DHCP).'];
-  const { addresses, page, firstPassword } = status;
+  const { addresses, adminUi, firstPassword } = status;
   if (addresses.length === 0) return ['This machine has no network address.'];
   const addressLine = `Address: ${addresses.slice(0, ADDRESSES_MAX).join(', ')}`;
   if (status.isWebmailOnly)
@@ -35,16 +35,16 @@ function formatStatusLines(status: ConsoleStatus | null): string[] {
       'This machine is in webmail-only mode. To check it, log in and run:',
       '    sealgate status',
     ];
-  if (!page)
+  if (!adminUi)
     return [
       addressLine,
       '',
       'Waiting for the gateway. If this persists, log in and run:',
       "    journalctl -u 'sealgate*'",
     ];
-  if (!firstPassword) return formatAdminUiLines(page, addresses);
+  if (!firstPassword) return formatAdminUiLines(adminUi, addresses);
   return [
-    ...formatAdminUiLines(page, addresses),
+    ...formatAdminUiLines(adminUi, addresses),
     '',
     `First sign-in: name admin, password ${firstPassword}`,
     'You will be asked to choose a new password. The setup wizard follows.',

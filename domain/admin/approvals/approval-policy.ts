@@ -91,7 +91,7 @@ export const requiredActions = (policy: ApprovalPolicy): ConfigurableAction[] =>
   APPROVABLE_ACTIONS.filter((action) => policy.includes('all') || policy.includes(action));
 
 export type ApprovalPolicyCommand = Timed<{
-  type: 'DemandConsent';
+  type: 'SetApprovalPolicy';
   acts: ApprovalPolicy;
   /** The smallest number of enabled operators who may approve any one of the added actions (from the read model). */
   approverCount: number;

@@ -36,10 +36,10 @@ interface RequestDetails {
 type Waiver = Pick<RequestDetails, 'approvalId' | 'act' | 'about' | 'by'>;
 
 export type ApprovalCommand = Timed<
-  | ({ type: 'AskApproval' } & Omit<RequestDetails, 'until'>)
-  /** `acts` lists the actions that `by` is permitted to perform. */
-  | { type: 'Approve'; by: string; acts: readonly string[] }
-  | { type: 'Decline'; by: string; acts: readonly string[] }
+  | ({ type: 'RequestApproval' } & Omit<RequestDetails, 'until'>)
+  /** `permittedActions` lists the actions that `by` is permitted to perform. */
+  | { type: 'Approve'; by: string; permittedActions: readonly string[] }
+  | { type: 'Decline'; by: string; permittedActions: readonly string[] }
   | { type: 'UseApproval'; by: string; digest: string }
   | ({ type: 'WaiveApproval' } & Waiver)
   | { type: 'UndoUse'; by: string }
@@ -87,7 +87,7 @@ export const approvalDecider: Decider<ApprovalCommand, ApprovalEvent, Approval, 
   minSchemaVersion: (event) => (event.type === 'ApprovalAsked' && isAccessAction(event.act) ? 2 : 1),
 
   decide(command, approval) {
-    if (command.type === 'AskApproval') {
+    if (command.type === 'RequestApproval') {
       if (approval.status !== 'absent') return refuse('already-exists');
       const { approvalId, act, about, digest, by, call, at } = command;
       const until = at + REQUEST_LIFETIME_MS;
@@ -121,11 +121,11 @@ export const approvalDecider: Decider<ApprovalCommand, ApprovalEvent, Approval, 
         // The CLI user could be anyone, including the requester.
         if (!by.startsWith('operator/')) return refuse('not-a-person');
         if (by === accountableActor(details.by)) return refuse('own-request');
-        if (!canApprove(details, command.acts)) return refuse('wrong-role');
+        if (!canApprove(details, command.permittedActions)) return refuse('wrong-role');
         return status === 'approved' ? accept() : accept({ type: 'ApprovalGiven', by, at });
       case 'Decline':
         // An approval can be withdrawn until it is used.
-        if (by !== accountableActor(details.by) && !canApprove(details, command.acts))
+        if (by !== accountableActor(details.by) && !canApprove(details, command.permittedActions))
           return refuse('wrong-role');
         return accept({ type: 'ApprovalDeclined', by, at });
       case 'UseApproval':

@@ -35,7 +35,7 @@ export const stampIntervalSetting = defineSetting({
   admin: { change: { name: 'checkpointStamps.choose', access: 'trust', needsReason: true }, audit: 'row' },
 });
 
-interface Stamp extends StampedHead {
+interface CheckpointTimestamp extends StampedHead {
   /** TimeStampToken, DER. */
   readonly token: Base64Url;
   /** The time-stamping authority (TSA) that issued the token. */
@@ -44,16 +44,16 @@ interface Stamp extends StampedHead {
 }
 
 export type StampCommand =
-  | ({ readonly type: 'RecordCheckpointStamp' } & Stamp)
-  | { readonly type: 'RecordCheckpointStampFailure'; readonly why: string; readonly at: Instant };
+  | ({ readonly type: 'RecordCheckpointStamp' } & CheckpointTimestamp)
+  | { readonly type: 'RecordCheckpointStampFailure'; readonly reason: string; readonly at: Instant };
 
 /** `why` is the error message. */
 export type StampEvent =
-  | ({ readonly type: 'CheckpointStamped' } & Stamp)
+  | ({ readonly type: 'CheckpointStamped' } & CheckpointTimestamp)
   | { readonly type: 'CheckpointStampFailed'; readonly why: string; readonly at: Instant };
 
 export interface StampsState {
-  readonly last: Pick<Stamp, 'position' | 'authority' | 'at'> | null;
+  readonly last: Pick<CheckpointTimestamp, 'position' | 'authority' | 'at'> | null;
   /** The first failure since the last stamp. */
   readonly failure: { readonly why: string; readonly at: Instant } | null;
   /** The stream version. */
@@ -66,7 +66,7 @@ export const stampsDecider: Decider<StampCommand, StampEvent, StampsState, never
     const { at } = command;
     // Record only the first of consecutive failures, so that an unreachable server cannot fill the log.
     if (command.type === 'RecordCheckpointStampFailure')
-      return failure ? accept() : accept({ type: 'CheckpointStampFailed', why: command.why, at });
+      return failure ? accept() : accept({ type: 'CheckpointStampFailed', why: command.reason, at });
     const { position, hash, token, authority } = command;
     // Verifiers rely on increasing positions: they discard the hashes up to each stamped head.
     if (last && BigInt(position) <= BigInt(last.position)) return accept();

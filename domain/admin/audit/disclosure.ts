@@ -14,7 +14,7 @@ export type Disclosure = Timed<{
 
 export interface DescribedDisclosure extends Omit<Disclosure, 'at'> {
   /** Set if a repetition need not be recorded, and equal for all pages and refreshes of one search. */
-  readonly repeatKey?: string;
+  readonly dedupeKey?: string;
   /** Record it even if it has the key of an earlier one. */
   readonly isNew?: true;
 }

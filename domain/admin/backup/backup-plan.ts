@@ -40,7 +40,7 @@ type SetBackupPlan = Timed<{ type: 'SetBackupPlan'; plan: BackupPlan }>;
 
 export type BackupPlanSet = Timed<{ type: 'BackupPlanSet'; plan: BackupPlan }>;
 
-export interface PlannedBackups {
+export interface BackupPlanState {
   readonly plan: BackupPlan;
   /** When scheduled backups were enabled. */
   readonly scheduledAt: Instant;
@@ -53,7 +53,7 @@ const destinationKey = ({ keys, target }: BackupPlan): string => `${keys.join()}
 const planKey = (plan: BackupPlan): string =>
   [destinationKey(plan), plan.everyHours, plan.atHourUtc, plan.keepDays].join();
 
-export const backupPlanDecider: Decider<SetBackupPlan, BackupPlanSet, PlannedBackups | null> = {
+export const backupPlanDecider: Decider<SetBackupPlan, BackupPlanSet, BackupPlanState | null> = {
   initialState: null,
   decide: ({ plan, at }, current) =>
     current && planKey(current.plan) === planKey(plan)
@@ -85,7 +85,7 @@ export interface BackupHistory {
   readonly testedAt: Instant | null;
   readonly triedAt: Instant | null;
   /** The number of backups stored since the last tested one that failed their restore test. */
-  readonly untested?: number;
+  readonly untestedCount?: number;
 }
 
 /**
@@ -94,16 +94,16 @@ export interface BackupHistory {
  * back.
  */
 export function nextBackupAt(
-  planned: PlannedBackups,
-  { testedAt, triedAt, untested = 0 }: BackupHistory,
+  planState: BackupPlanState,
+  { testedAt, triedAt, untestedCount = 0 }: BackupHistory,
   erasedAt: Instant,
 ): Instant | null {
-  const { plan, destinationChangedAt } = planned;
+  const { plan, destinationChangedAt } = planState;
   if (plan.everyHours === 0) return null;
   if (triedAt === null || triedAt < destinationChangedAt) return destinationChangedAt;
   const intervalMs = plan.everyHours * HOUR_MS;
   // Back off: nothing is pruned until a test passes, so a full backup every hour would fill the target.
-  const retryMs = Math.min(intervalMs, RETRY_MS * 2 ** Math.max(0, untested - 1));
+  const retryMs = Math.min(intervalMs, RETRY_MS * 2 ** Math.max(0, untestedCount - 1));
   if (testedAt === null || testedAt < triedAt) return triedAt + retryMs;
   const firstMs = SUNDAY_MS + plan.atHourUtc * HOUR_MS;
   const nextScheduledAt = firstMs + (Math.floor((testedAt - firstMs) / intervalMs) + 1) * intervalMs;
@@ -111,7 +111,7 @@ export function nextBackupAt(
 }
 
 export function isBackupOverdue(
-  { plan, scheduledAt }: PlannedBackups,
+  { plan, scheduledAt }: BackupPlanState,
   testedAt: Instant | null,
   now: Instant,
 ) {

@@ -27,7 +27,7 @@ export interface RestoreTestResult {
   readonly key: 'used' | 'in-hsm' | 'none';
 }
 
-export type BackupEnd =
+export type BackupResult =
   /** Stored, fetched back and restored into a scratch folder. */
   | ({ readonly outcome: 'tested'; readonly sizeBytes: number } & RestoreTestResult)
   | { readonly outcome: 'test-failed'; readonly sizeBytes: number; readonly problem: string }
@@ -37,13 +37,13 @@ export type BackupEnd =
 
 type BackupCommand = Timed<
   | ({ type: 'BeginBackup' } & BackupStart)
-  | { type: 'EndBackup'; end: BackupEnd }
-  | { type: 'NoteRestore'; withMail: boolean }
+  | { type: 'EndBackup'; end: BackupResult }
+  | { type: 'RecordRestore'; withMail: boolean }
 >;
 
 export type BackupEvent = Timed<
   | ({ type: 'BackupBegun' } & BackupStart)
-  | { type: 'BackupEnded'; end: BackupEnd }
+  | { type: 'BackupEnded'; end: BackupResult }
   /** A gateway was restored from this backup. Anything recorded since the backup may be lost. */
   | { type: 'BackupRestored'; withMail: boolean }
 >;
@@ -51,7 +51,7 @@ export type BackupEvent = Timed<
 export interface BackupRun extends BackupStart {
   readonly begunAt: Instant;
   /** Null while running. A backup cannot contain its own end event, so on a gateway restored from it the outcome is `restored`. */
-  readonly end: BackupEnd | { readonly outcome: 'restored' } | null;
+  readonly end: BackupResult | { readonly outcome: 'restored' } | null;
   readonly endedAt: Instant | null;
 }
 
@@ -72,7 +72,7 @@ export const backupDecider: Decider<BackupCommand, BackupEvent, BackupRun | null
       return run ? refuse('already-exists') : accept({ type: 'BackupBegun', gateway, keys, place, at });
     }
     if (!run) return refuse('unknown');
-    if (command.type === 'NoteRestore')
+    if (command.type === 'RecordRestore')
       return accept({ type: 'BackupRestored', withMail: command.withMail, at });
     return run.end ? accept() : accept({ type: 'BackupEnded', end: command.end, at });
   },

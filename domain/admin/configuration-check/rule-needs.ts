@@ -12,7 +12,7 @@ import { conjuncts } from '#domain/policy/conditions/rule-overlap.ts';
 import type { Direction, MailFacts, Method, RecipientFacts } from '#domain/policy/facts.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 import { isEnforced, type Rule } from '#domain/policy/rules/rule.ts';
-import { actionsNamed, endsMessage } from '#domain/policy/rules/rule-actions.ts';
+import { findActions, isTerminalPass } from '#domain/policy/rules/rule-actions.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { DEFAULT_SIGN_IN } from '#domain/policy/sign-in-methods.ts';
 import { chooseEncryption } from '#domain/policy/steps/encryption.ts';
@@ -93,7 +93,7 @@ export function analyzeRuleNeeds({ rules, lists }: RuleSet, services: Services):
 
 function analyzeRule(rule: Rule, lists: NamedLists, services: Services): RuleNeeds {
   const canMatch = (direction: Direction): boolean => partialMatch(rule.when, { direction }) !== 'never';
-  const deliveryPasses = rule.passes.filter((pass) => !endsMessage(pass) && !isRedirected(pass));
+  const deliveryPasses = rule.passes.filter((pass) => !isTerminalPass(pass) && !isRedirected(pass));
   const isFromInside = canMatch('outgoing') || canMatch('internal');
   const required = requiredMethods(rule);
   const planWith = (overrides: Partial<Services>): PassOutcome[] => {
@@ -123,7 +123,7 @@ function analyzeRule(rule: Rule, lists: NamedLists, services: Services): RuleNee
 }
 
 const usesPasswordMethod = (passes: readonly Pass[]): boolean =>
-  actionsNamed(passes, 'encrypt').some(
+  findActions(passes, 'encrypt').some(
     ({ methods }) => methods.includes('pdf') || methods.includes('webmail'),
   );
 
@@ -171,11 +171,11 @@ const NOT_SENT = { usesWebmail: false, usesPdf: false, usesPassword: false, sign
 function planPass(pass: Pass, recipient: RecipientFacts): PassOutcome {
   const steps: Reason[] = [];
   const encryption = chooseEncryption(pass, SAMPLE_MESSAGE, recipient, steps);
-  if ('impossible' in encryption)
-    return { ...NOT_SENT, obstacles: findObstacles(steps, EFFECTS[encryption.impossible]) };
+  if ('failureAction' in encryption)
+    return { ...NOT_SENT, obstacles: findObstacles(steps, EFFECTS[encryption.failureAction]) };
   const { method } = encryption;
   const fileSteps: Reason[] = [];
-  const [linkFiles] = actionsNamed([pass], 'linkFiles');
+  const [linkFiles] = findActions([pass], 'linkFiles');
   const files = chooseAttachmentHandling(
     linkFiles,
     method,
@@ -184,16 +184,16 @@ function planPass(pass: Pass, recipient: RecipientFacts): PassOutcome {
     pass.deliverTo ?? NEW_RECIPIENT,
     fileSteps,
   );
-  const linked = 'areLinked' in files && files.areLinked ? files : null;
+  const linked = 'isLinked' in files && files.isLinked ? files : null;
   const mailbox = method === 'webmail' ? encryption : linked;
-  const [sign] = actionsNamed([pass], 'sign');
+  const [sign] = findActions([pass], 'sign');
   const hasKey = method === 'smime' || method === 'openpgp';
   const signsWithSmime = sign !== undefined && !sign.onlyIfTrusted && !hasKey && sign.method !== 'openpgp';
   const signer = sign?.as === 'domain' ? 'domain' : 'author';
   return {
     obstacles: [
       ...findObstacles(steps, method === null ? 'clear' : 'fallback'),
-      ...findObstacles(fileSteps, 'impossible' in files ? FILE_EFFECTS[files.impossible] : 'attached'),
+      ...findObstacles(fileSteps, 'failureAction' in files ? FILE_EFFECTS[files.failureAction] : 'attached'),
     ],
     usesWebmail: mailbox !== null,
     usesPdf: method === 'pdf',

@@ -21,7 +21,7 @@ export interface AlertChannel {
 }
 
 export type AlertChannelCommand = Timed<
-  { type: 'SetAlarmChannel'; channel: AlertChannel } | { type: 'RemoveAlarmChannel'; name: string }
+  { type: 'SetAlertChannel'; channel: AlertChannel } | { type: 'RemoveAlertChannel'; name: string }
 >;
 
 export type AlertChannelEvent = Timed<
@@ -41,7 +41,7 @@ export const alertChannelsDecider: Decider<
 
   decide(command, channels) {
     const { at } = command;
-    if (command.type === 'RemoveAlarmChannel') {
+    if (command.type === 'RemoveAlertChannel') {
       const { name } = command;
       return channels.some((other) => other.name === name)
         ? accept({ type: 'AlarmChannelRemoved', name, at })

@@ -35,7 +35,7 @@ interface SurvivingSession {
 export type CredentialsCommand = Timed<
   | ({ type: 'AddApp'; secret: string; step: number } & FirstFactor)
   | ({ type: 'AddPasskey'; passkey: OperatorPasskey } & FirstFactor)
-  | { type: 'MakeRecoveryCodes'; digests: readonly string[] }
+  | { type: 'ReplaceRecoveryCodes'; digests: readonly string[] }
   /** `factor`: `app`, `all`, or the id of a passkey. */
   | ({ type: 'RemoveFactor'; factor: string } & SurvivingSession)
   | { type: 'UseAppCode'; secret: string; step: number }
@@ -122,7 +122,7 @@ export const credentialsDecider: Decider<CredentialsCommand, CredentialsEvent, C
           ...initialRecoveryCodeEvents(command),
         );
       }
-      case 'MakeRecoveryCodes':
+      case 'ReplaceRecoveryCodes':
         if (!hasFactor(credentials)) return refuse('unknown');
         return accept({ type: 'OperatorRecoveryCodesMade', digests: command.digests, at });
       case 'RemoveFactor': {

@@ -30,7 +30,7 @@ export type OperatorCommand = Timed<
       organisation?: string | undefined;
     } & OperatorDetails)
   | {
-      type: 'ChooseScope';
+      type: 'SetScope';
       /** Null means all organisations and the gateway itself. */
       organisation: string | null;
       otherAdministrators: number;
@@ -106,7 +106,7 @@ export const operatorDecider: Decider<OperatorCommand, OperatorEvent, Operator, 
     }
     if (operator.status === 'absent') return refuse('unknown');
     switch (command.type) {
-      case 'ChooseScope': {
+      case 'SetScope': {
         const { organisation, at } = command;
         if (organisation === (operator.organisation ?? null)) return accept();
         if (organisation !== null && isLastAdministrator(operator, command))

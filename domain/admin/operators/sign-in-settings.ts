@@ -89,7 +89,7 @@ export interface Provider extends Partial<ProviderRequirements> {
 export type SignInCommand = Timed<
   | { type: 'SetPolicy'; policy: RecordedSignInPolicy }
   | { type: 'SetProvider'; provider: Provider | null }
-  | { type: 'ChooseBreakGlass'; operator: string }
+  | { type: 'SetBreakGlassAccount'; operator: string }
   | { type: 'AcknowledgeBreakGlass'; sessions: readonly string[] }
 >;
 
@@ -157,7 +157,7 @@ export const signInDecider: Decider<SignInCommand, SignInEvent, SignInSettings, 
         if (provider === null) return accept({ type: 'SignInProviderRemoved', at });
         return accept({ type: 'SignInProviderSet', provider, at });
       }
-      case 'ChooseBreakGlass':
+      case 'SetBreakGlassAccount':
         if (settings.breakGlass === command.operator) return accept();
         // The previous account would remain an administrator whose use raises no alert.
         if (settings.breakGlass !== null) return refuse('already-exists');

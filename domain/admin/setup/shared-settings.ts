@@ -49,7 +49,7 @@ type SharedSettingsCommand = Timed<
       revision: number;
       /** An empty value removes the entry from its scope. */
       values: readonly SharedValue[];
-      makesDefault: boolean;
+      setAsDefault: boolean;
     }
   | { type: 'RollBackSharedSettings'; revision: number; problem: string }
 >;
@@ -126,7 +126,7 @@ export const sharedSettingsDecider: Decider<
     const entries = diffSharedValues(values, applySharedValues(values, command.values));
     if (entries.length > 0 && command.revision !== revision) return refuse('settings-changed');
     const events: SharedSettingsEvent[] = [];
-    if (command.makesDefault && !isDefault) events.push({ type: 'SettingsSharingEnabled', at });
+    if (command.setAsDefault && !isDefault) events.push({ type: 'SettingsSharingEnabled', at });
     if (entries.length > 0)
       events.push({ type: 'SharedSettingsChanged', gateway: command.gateway, entries, at });
     return accept(...events);

@@ -27,7 +27,7 @@ export function renewalTime(notBeforeMs: number, notAfterMs: number, nowMs: numb
 }
 
 /** What to order, and from which CA. */
-export interface AcmeTerms {
+export interface AcmeOrderConfig {
   /** The ID of the request that created the order. */
   readonly id: string;
   readonly directory: string;
@@ -56,7 +56,7 @@ export interface SharedCertificate {
   readonly removals: number;
 }
 
-export interface SharedOrder extends AcmeTerms {
+export interface SharedOrder extends AcmeOrderConfig {
   readonly dueAtMs: number;
   /** All attempts so far. It identifies the latest one. */
   readonly attempts: number;
@@ -90,7 +90,7 @@ type SharedCommand = Timed<
   { server: string } & (
     | { type: 'Upload'; certificate: SharedCertificate }
     | { type: 'Remove' }
-    | { type: 'Order'; terms: AcmeTerms }
+    | { type: 'Order'; terms: AcmeOrderConfig }
     | { type: 'StopOrdering' }
     | { type: 'BeginAttempt'; expected: OrderVersion; gateway: string }
     /** `retryAtMs` is the retry time that the CA requested. */
@@ -103,7 +103,7 @@ type SharedEvent = Timed<
   { server: string } & (
     | { type: 'SharedCertificateUploaded'; certificate: SharedCertificate }
     | { type: 'SharedCertificateRemoved' }
-    | { type: 'SharedCertificateOrdered'; terms: AcmeTerms }
+    | { type: 'SharedCertificateOrdered'; terms: AcmeOrderConfig }
     | { type: 'SharedCertificateOrderEnded' }
     | { type: 'SharedCertificateAttemptBegun'; gateway: string; dueAtMs: number }
     | { type: 'SharedCertificateAttemptFailed'; problem: string; dueAtMs: number }

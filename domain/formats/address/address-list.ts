@@ -30,8 +30,8 @@ type FromRefusal =
   'from-missing' | 'from-several-fields' | 'from-several-addresses' | 'from-group' | 'from-malformed';
 
 type FromResult =
-  | { readonly ok: true; readonly address: Address; readonly name: string }
-  | { readonly ok: false; readonly reason: FromRefusal; readonly address: AddressRefusal | null };
+  | { readonly ok: true; readonly addressError: Address; readonly name: string }
+  | { readonly ok: false; readonly reason: FromRefusal; readonly addressError: AddressRefusal | null };
 
 /**
  * Returns the single From address of a message, or the reason why there is none. Every From field counts, wherever it
@@ -41,17 +41,17 @@ export function parseFrom(fields: Iterable<Field>): FromResult {
   let from: Field | null = null;
   for (const field of fields) {
     if (field.key !== 'from') continue;
-    if (from !== null) return { ok: false, reason: 'from-several-fields', address: null };
+    if (from !== null) return { ok: false, reason: 'from-several-fields', addressError: null };
     from = field;
   }
-  if (from === null) return { ok: false, reason: 'from-missing', address: null };
+  if (from === null) return { ok: false, reason: 'from-missing', addressError: null };
   const list = parseAddressField(from);
-  if (!list.ok) return { ok: false, reason: 'from-malformed', address: list.reason };
-  if (list.hasGroup) return { ok: false, reason: 'from-group', address: null };
-  if (list.mailboxes.length > 1) return { ok: false, reason: 'from-several-addresses', address: null };
+  if (!list.ok) return { ok: false, reason: 'from-malformed', addressError: list.reason };
+  if (list.hasGroup) return { ok: false, reason: 'from-group', addressError: null };
+  if (list.mailboxes.length > 1) return { ok: false, reason: 'from-several-addresses', addressError: null };
   const mailbox = list.mailboxes[0];
-  if (mailbox === undefined) return { ok: false, reason: 'from-malformed', address: 'empty' };
-  return { ok: true, address: mailbox.address, name: mailbox.name };
+  if (mailbox === undefined) return { ok: false, reason: 'from-malformed', addressError: 'empty' };
+  return { ok: true, addressError: mailbox.address, name: mailbox.name };
 }
 
 const listCache = new WeakMap<Field, AddressListResult>();

@@ -81,7 +81,7 @@ export function addressKey(canonical: string): string {
 }
 
 /** The text after the last `@`, in its original case. Text without an `@` is returned whole. */
-export const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1);
+export const getDomain = (address: string): string => address.slice(address.lastIndexOf('@') + 1);
 
 /** Returns a domain name in lower-case A-labels, or a canonical address literal. Null if the text is neither. */
 export function canonicalDomain(text: string): string | null {

@@ -22,7 +22,7 @@ import type { Octets } from './octets.ts';
 import { decodeQuotedPrintable, encodeQuotedPrintable } from './quoted-printable.ts';
 import { contentFields, isContentField } from './split-header.ts';
 import { guessTextCharset } from './stray-text.ts';
-import { asciiBytes, latin1Text, sizeOf } from './text.ts';
+import { asciiBytes, latin1Text, totalByteLength } from './text.ts';
 import type { MimeEntity } from './tree.ts';
 
 interface PreparedBody {
@@ -80,7 +80,7 @@ const copyStep = (start: number, end: number): Step => ({ start, end, decode: ''
 
 function sizeOfStep(octets: Octets, step: Step): number {
   const isCopy = 'start' in step && step.decode === '' && step.transforms.length === 0;
-  return isCopy ? step.end - step.start : sizeOf(runSteps(octets, [step]));
+  return isCopy ? step.end - step.start : totalByteLength(runSteps(octets, [step]));
 }
 
 function* runSteps(octets: Octets, steps: readonly Step[]): Generator<Uint8Array> {
@@ -198,17 +198,17 @@ function planComposite(context: Context, entity: MimeEntity): Plan {
   let changed = false;
   let sevenBit = true;
   let at = entity.bodyStart;
-  const addBetween = (to: number, isComment: boolean): void => {
-    const part = planBetween(context.octets, at, to, isComment);
+  const addGap = (to: number, isComment: boolean): void => {
+    const part = planGap(context.octets, at, to, isComment);
     changed ||= part.changed;
     sevenBit &&= part.sevenBit;
     steps.push(...part.steps);
     at = to;
   };
   const isMultipart = entity.contentType.value.startsWith('multipart/');
-  if (isMultipart) addBetween(entity.preambleEnd, true);
+  if (isMultipart) addGap(entity.preambleEnd, true);
   for (const child of entity.children) {
-    addBetween(child.start, false);
+    addGap(child.start, false);
     const plan = planBody(context, child);
     const header = planHeader(context.octets, child, plan, isMultipart);
     steps.push(...header.steps, ...(plan.steps ?? [copyStep(child.bodyStart, child.end)]));
@@ -216,14 +216,14 @@ function planComposite(context: Context, entity: MimeEntity): Plan {
     sevenBit &&= header.sevenBit && plan.sevenBit;
     at = child.end;
   }
-  addBetween(entity.epilogueStart, false);
-  addBetween(entity.end, true);
+  addGap(entity.epilogueStart, false);
+  addGap(entity.end, true);
   const hasEncodingLabel = entity.encoding !== '7bit'; // RFC 2045 §6.4: a 7-bit multipart needs no other label.
   return { steps: changed ? steps : null, encoding: hasEncodingLabel && sevenBit ? '7bit' : null, sevenBit };
 }
 
 /** Plans a delimiter, preamble or epilogue. The last two have no transfer encoding, so non-7-bit text is escaped in place. */
-function planBetween(octets: Octets, start: number, end: number, isComment: boolean) {
+function planGap(octets: Octets, start: number, end: number, isComment: boolean) {
   if (end <= start) return { steps: [], changed: false, sevenBit: true };
   const findings = inspectForTransport(octets.chunks(start, end));
   if (isSevenBit(findings)) return { steps: [copyStep(start, end)], changed: false, sevenBit: true };

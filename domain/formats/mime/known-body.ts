@@ -8,8 +8,8 @@ export function parseWithKnownBody(octets: Octets, known: MimeEntity): Outcome<M
   const offset = octets.sizeBytes - known.end;
   const isRegularMultipart = known.contentType.value.startsWith('multipart/') && known.defects.length === 0;
   const head = isRegularMultipart ? parseMime(sliceOctets(octets, 0, known.bodyStart + offset)) : null;
-  if (head?.kind !== 'continue' || !opensSameMultipart(head.mail, known)) return parseMime(octets);
-  const { header, headerEnd, contentType, encoding } = head.mail;
+  if (head?.kind !== 'continue' || !opensSameMultipart(head.value, known)) return parseMime(octets);
+  const { header, headerEnd, contentType, encoding } = head.value;
   return proceed({ ...shiftBody(known, offset), start: 0, header, headerEnd, contentType, encoding });
 }
 

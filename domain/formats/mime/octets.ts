@@ -5,7 +5,7 @@
  * all of it in memory. Ranges are half-open. Reads are synchronous, because the pipeline runs in its own worker threads
  * and the bytes come from the page cache.
  */
-import { concatChunks, sizeOf } from './text.ts';
+import { concatChunks, totalByteLength } from './text.ts';
 
 export interface Octets {
   readonly sizeBytes: number;
@@ -67,7 +67,7 @@ export function joinOctets(parts: readonly Octets[]): Octets {
  * produce the same bytes each time.
  */
 export function replayableOctets(generate: () => Iterable<Uint8Array>): Octets {
-  const sizeBytes = sizeOf(generate());
+  const sizeBytes = totalByteLength(generate());
   function* chunks(start = 0, end = sizeBytes): Iterable<Uint8Array> {
     let at = 0;
     for (const chunk of generate()) {

@@ -3,7 +3,7 @@
  * base64 (RFC 6152 §3, RFC 3030 §3).
  *
  * Signed or encrypted content is left alone, because converting it would invalidate it; `findings` shows whether the
- * result can still be sent. Nothing is buffered: each call of `pieces` streams the content again.
+ * result can still be sent. Nothing is buffered: each call of `chunks` streams the content again.
  */
 import { Buffer } from 'node:buffer';
 import { prepareForSigning } from './canonical.ts';
@@ -16,20 +16,20 @@ import { type MimeEntity, parseMime } from './tree.ts';
 
 export interface SevenBitForm {
   readonly findings: TransportFindings;
-  pieces(): Iterable<Uint8Array>;
+  chunks(): Iterable<Uint8Array>;
 }
 
 /** Returns null if the MIME structure exceeds the parser's limits. */
 export function toSevenBitForm(octets: Octets): SevenBitForm | null {
   const parsed = parseMime(octets);
   if (parsed.kind === 'failed') return null;
-  const entity = parsed.mail;
+  const entity = parsed.value;
   const { encoding, charset, body } = prepareForSigning(octets, entity, 'smime');
   const header = octets.slice(entity.start, entity.headerEnd);
   const isHeaderUnchanged = encoding === null && charset === null && header.every((octet) => octet < 0x80);
   const fields = isHeaderUnchanged ? header : encodeHeader(entity, encoding, charset);
-  const pieces = (): Iterable<Uint8Array> => entityChunks(fields, body());
-  return { findings: inspectForTransport(pieces()), pieces };
+  const chunks = (): Iterable<Uint8Array> => entityChunks(fields, body());
+  return { findings: inspectForTransport(chunks()), chunks };
 }
 
 function encodeHeader(entity: MimeEntity, encoding: string | null, charset: string | null): Uint8Array {

@@ -81,7 +81,7 @@ export function concatChunks(chunks: Iterable<Uint8Array>): Uint8Array {
 }
 
 /** The total size of the chunks. Used as a first pass where a length must be written before the data. */
-export function sizeOf(chunks: Iterable<Uint8Array>): number {
+export function totalByteLength(chunks: Iterable<Uint8Array>): number {
   let sizeBytes = 0;
   for (const chunk of chunks) sizeBytes += chunk.length;
   return sizeBytes;

@@ -14,7 +14,7 @@ import { asciiBytes, latin1Text } from './text.ts';
 import { type MimeEntity, walkEntities } from './tree.ts';
 
 interface TransportForm {
-  readonly pieces: Iterable<Uint8Array>;
+  readonly chunks: Iterable<Uint8Array>;
   /** The outermost multipart/signed entities that lose their signature. */
   readonly unsigned: readonly MimeEntity[];
   /** A bare CR becomes a line end where a header field or a delimiter may follow it. */
@@ -46,7 +46,7 @@ export function toTransportForm(octets: Octets, root: MimeEntity): TransportForm
   const mayChangeStructure = starts.some((start, i) =>
     hasBareCr(octets.chunks(start, encoded[i]?.bodyStart ?? textEnd)),
   );
-  return { pieces: rewriteEntity(octets, changed, root, true), unsigned, mayChangeStructure };
+  return { chunks: rewriteEntity(octets, changed, root, true), unsigned, mayChangeStructure };
 }
 
 function hasBareCr(chunks: Iterable<Uint8Array>): boolean {

@@ -1,5 +1,5 @@
 /** Matchers for the address and text patterns of rules: exact, wildcard, domain, subdomains and regular expression. */
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import { toComparable } from '#domain/kernel/text/comparable.ts';
 import { parseAddressPatterns } from './address-pattern.ts';
 import { compileRegExp } from './regexp-pattern.ts';
@@ -63,7 +63,7 @@ function compileMany(patterns: readonly string[]): Matcher {
   return (value) => {
     const address = lowerCase(value);
     if (exact.has(address)) return true;
-    const domain = domainOf(address);
+    const domain = getDomain(address);
     return (
       domains.has(domain) || isSubdomainOf(domain, parents) || matchers.some((matches) => matches(address))
     );
@@ -133,7 +133,7 @@ function compileTextRegExp(pattern: string): Matcher | null {
 
 function compileDomain(domain: string): Matcher {
   const matches = compileWildcard(domain);
-  return (value) => matches(domainOf(value));
+  return (value) => matches(getDomain(value));
 }
 
 const STAR = 0x2a;

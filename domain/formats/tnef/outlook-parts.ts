@@ -33,7 +33,7 @@ export interface OutlookParts {
   readonly calendar: Part | null;
   readonly files: readonly Part[];
   /** If Outlook signed or encrypted the message: its entire content, byte for byte. */
-  readonly sealed: Part | null;
+  readonly smime: Part | null;
 }
 
 const NO_FIELDS = new Uint8Array(0);
@@ -44,7 +44,7 @@ export function toMimeParts(
   settings: PartSettings,
 ): OutlookParts {
   const { html, text, files, messageClass } = message;
-  const sealed = /^IPM\.Note\.SMIME/i.test(messageClass) ? smimePart(files) : null;
+  const smime = /^IPM\.Note\.SMIME/i.test(messageClass) ? smimePart(files) : null;
   const meeting = toMeeting(message, participants);
   const inlineFiles = new Set(files.filter((file) => isReferencedIn(file, html?.text ?? '')));
   const htmlPart =
@@ -67,7 +67,7 @@ export function toMimeParts(
     files: files
       .filter((file) => !inlineFiles.has(file))
       .map((file) => filePart(file, participants, settings, 'attachment')),
-    sealed,
+    smime,
   };
 }
 
@@ -201,7 +201,7 @@ function messagePart(
   const inner = { author: author.address ?? outer.author, to: [], cc: [] };
   const parts = toMimeParts(message, inner, settings);
   const body =
-    parts.sealed ??
+    parts.smime ??
     mixedPart(
       [alternativePart([parts.plain, parts.html, parts.calendar], settings), ...parts.files],
       settings,

@@ -115,7 +115,7 @@ const leftUnchanged = (reason: string): Unpacked => ({
 interface Change {
   readonly start: number;
   readonly end: number;
-  readonly pieces: Part;
+  readonly chunks: Part;
 }
 
 interface Unpacked {
@@ -130,8 +130,8 @@ const TOO_MANY_FILES = leftUnchanged(`the message has more than ${FILES_MAX} win
 function applyChanges(octets: Octets, changes: readonly Change[]): Octets {
   const parts: Octets[] = [];
   let at = 0;
-  for (const { start, end, pieces } of changes.toSorted((a, b) => a.start - b.start)) {
-    parts.push(sliceOctets(octets, at, start), replayableOctets(pieces));
+  for (const { start, end, chunks } of changes.toSorted((a, b) => a.start - b.start)) {
+    parts.push(sliceOctets(octets, at, start), replayableOctets(chunks));
     at = end;
   }
   return joinOctets([...parts, sliceOctets(octets, at, octets.sizeBytes)]);
@@ -186,15 +186,15 @@ function unpackTnefPart(
 }
 
 function readFile(octets: Octets, file: MimeEntity, budget: TnefBudget): OutlookMessage {
-  const pieces: Uint8Array[] = [];
+  const chunks: Uint8Array[] = [];
   let sizeBytes = 0;
   for (const piece of decodedBody(octets, file)) {
     sizeBytes += piece.length;
     if (sizeBytes > TNEF_OCTETS_MAX)
       throw new TnefError(`it is larger than ${TNEF_OCTETS_MAX / 1_000_000} MB`);
-    pieces.push(Uint8Array.from(piece)); // Copied, because the source may reuse the chunk.
+    chunks.push(Uint8Array.from(piece)); // Copied, because the source may reuse the chunk.
   }
-  const tnef = Buffer.concat(pieces);
+  const tnef = Buffer.concat(chunks);
   if (!isTnef(tnef)) throw new TnefError('it is not in TNEF format');
   return readTnef(tnef, budget);
 }
@@ -210,12 +210,12 @@ function planReplacement(
   const parts = toMimeParts(message, participants, settings);
   const text = parent?.contentType.value === 'multipart/mixed' ? findTextBefore(parent, file) : null;
   const isBlank = text !== null && isBlankText(octets, text);
-  if (parts.sealed !== null) {
+  if (parts.smime !== null) {
     const others = parent?.children.filter((part) => part !== file && !(part === text && isBlank)) ?? [];
     const isAlone = parent === null || (parent === enclosingMessage && others.length === 0);
     const change = isAlone
-      ? replaceContent(enclosingMessage, parts.sealed)
-      : replacePart(parent, file, [parts.sealed], settings);
+      ? replaceContent(enclosingMessage, parts.smime)
+      : replacePart(parent, file, [parts.smime], settings);
     return { changes: [change], note: 'winmail.dat contained a signed or encrypted message' };
   }
   const isSame = text !== null && hasSameText(octets, text, message);
@@ -233,14 +233,14 @@ function planReplacement(
     changes.push({
       start: text.start,
       end: text.end,
-      pieces: alternativePart([original, parts.html, parts.calendar], settings)!,
+      chunks: alternativePart([original, parts.html, parts.calendar], settings)!,
     });
   } else {
     const tnefBody = alternativePart(
       isSame ? [parts.calendar] : [parts.plain, parts.html, parts.calendar],
       settings,
     );
-    if (tnefBody !== null && isBlank) changes.push({ start: text.start, end: text.end, pieces: tnefBody });
+    if (tnefBody !== null && isBlank) changes.push({ start: text.start, end: text.end, chunks: tnefBody });
     else if (tnefBody !== null) body.push(tnefBody);
   }
   const newParts = [...body, ...parts.files, ...(staysAttached ? [retainedWinmailPart(octets, file)] : [])];
@@ -269,11 +269,11 @@ function retainedWinmailPart(octets: Octets, file: MimeEntity): Part {
 
 /** Replaces the content of a message and keeps its header. */
 function replaceContent(message: MimeEntity, content: Part): Change {
-  const pieces = function* (): Generator<Uint8Array> {
+  const chunks = function* (): Generator<Uint8Array> {
     yield messageFields(message);
     yield* content();
   };
-  return { start: message.start, end: message.end, pieces };
+  return { start: message.start, end: message.end, chunks };
 }
 
 function replacePart(
@@ -287,20 +287,20 @@ function replacePart(
   const previous = parent.children[at - 1];
   if (parts.length === 0 && previous !== undefined) {
     // Also remove the preceding delimiter.
-    return { start: previous.end, end, pieces: () => [] };
+    return { start: previous.end, end, chunks: () => [] };
   }
   const boundary = parent.contentType.parameters.get('boundary')?.trimEnd() ?? '';
   if (parent.contentType.value !== 'multipart/mixed' || parts.length < 2) {
     const combined = mixedPart(parts, settings);
-    return { start, end, pieces: combined ?? (() => [asciiBytes('Content-Type: text/plain\r\n\r\n')]) };
+    return { start, end, chunks: combined ?? (() => [asciiBytes('Content-Type: text/plain\r\n\r\n')]) };
   }
-  const pieces = function* (): Generator<Uint8Array> {
+  const chunks = function* (): Generator<Uint8Array> {
     for (const [i, part] of parts.entries()) {
       if (i > 0) yield Buffer.from(`\r\n--${boundary}\r\n`);
       yield* part();
     }
   };
-  return { start, end, pieces };
+  return { start, end, chunks };
 }
 
 function parseParticipants(header: Header): MailParticipants {

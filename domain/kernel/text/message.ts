@@ -19,15 +19,15 @@ export interface Catalogue {
 }
 
 /** The codes that a catalogue defines: its dotted keys, without plural suffixes. */
-export type CodeOf<C> = {
+export type CatalogueCode<C> = {
   [K in keyof C & string]: C[K] extends string
     ? K extends `${infer Stem}_${'one' | 'other'}`
       ? Stem
       : K
-    : `${K}.${CodeOf<C[K]>}`;
+    : `${K}.${CatalogueCode<C[K]>}`;
 }[keyof C & string];
 
-export type Format<C> = (code: CodeOf<C>, params?: Params) => string;
+export type Format<C> = (code: CatalogueCode<C>, params?: Params) => string;
 
 const PLACEHOLDER = /\{\{(\w+)\}\}/g;
 

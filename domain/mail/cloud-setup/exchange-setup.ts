@@ -25,10 +25,10 @@ export interface ExchangeSetup {
   readonly tokens: Readonly<Record<'outgoing' | 'incoming', string>>;
   /** Which system receives mail from the Internet first. */
   readonly mx: 'gateway' | 'cloud';
-  readonly choices: ExchangeChoices;
+  readonly choices: ExchangeOptions;
 }
 
-export interface ExchangeChoices {
+export interface ExchangeOptions {
   /** Meeting invitations and replies to them bypass the gateway. */
   readonly meetingsPass: boolean;
   /** Never send `winmail.dat` to any recipient. */

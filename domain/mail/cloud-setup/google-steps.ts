@@ -14,7 +14,7 @@ export interface GoogleSetup extends Pick<ExchangeSetup, 'name' | 'gatewayHosts'
   /** The secret header tokens: `proof` identifies the tenant, and the others mark mail that the gateway has processed. */
   readonly tokens: Readonly<Record<'proof' | 'outgoing' | 'incoming', string>>;
   /** Outgoing mail is relayed through Google. */
-  readonly relays: boolean;
+  readonly usesRelay: boolean;
   /** Google rejects mail from the Internet that did not come through the gateway. */
   readonly onlyFromGateway: boolean;
 }
@@ -63,7 +63,7 @@ export function googleHostFields([primary = '', ...others]: readonly string[]): 
 }
 
 export function googleSteps(setup: GoogleSetup): GoogleStep[] {
-  const { name, gatewayHosts, mx, tokens, relays, onlyFromGateway } = setup;
+  const { name, gatewayHosts, mx, tokens, usesRelay, onlyFromGateway } = setup;
   const host = `Sealgate ${name}`;
   const rule = (id: 'outgoing' | 'incoming', messages: string, header: string): GoogleStep => ({
     id,
@@ -127,7 +127,7 @@ export function googleSteps(setup: GoogleSetup): GoogleStep[] {
   ];
   const isNeeded = ({ id }: GoogleStep): boolean => {
     if (id === 'incoming') return mx === 'cloud';
-    return id !== 'relay' || relays;
+    return id !== 'relay' || usesRelay;
   };
   return steps.filter(isNeeded);
 }

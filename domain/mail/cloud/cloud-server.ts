@@ -63,7 +63,7 @@ export type CloudServerCommand = Timed<
   | { type: 'DropOldCloudToken'; use: TokenUse }
   | { type: 'SetCloudCertificate'; certificate: CloudCertificate }
   | { type: 'PassCloudTest'; test: CloudTest }
-  | { type: 'SwitchCloudReturn'; on: boolean }
+  | { type: 'SetCloudReturnEnabled'; on: boolean }
   | { type: 'RemoveCloudServer' }
 >;
 
@@ -170,7 +170,7 @@ export const cloudServerDecider: Decider<
       }
       case 'PassCloudTest':
         return accept({ type: 'CloudTestPassed', test: command.test, at });
-      case 'SwitchCloudReturn': {
+      case 'SetCloudReturnEnabled': {
         if (command.on === state.returns) return accept();
         const problem = command.on ? findReturnBlocker(state) : null;
         return problem ? refuse(problem) : accept({ type: 'CloudReturnSwitched', on: command.on, at });

@@ -17,7 +17,7 @@ export interface ClientConnection {
 export interface CompiledRule {
   readonly rule: ConnectionRule;
   /** Null if the client may connect. */
-  readonly connection: Rejection | null;
+  readonly connectRejection: Rejection | null;
   /** The commands and EHLO keywords that are neither offered nor accepted. */
   readonly disabledFeatures: ReadonlySet<string>;
   /** `address` is null for the null reverse-path. */
@@ -68,7 +68,7 @@ function compileRule(rule: ConnectionRule): CompiledRule {
   const connectRejection = rule.connect === 'refuse' ? connection : connectionDeferred;
   return {
     rule,
-    connection: rule.connect === undefined ? null : connectRejection,
+    connectRejection: rule.connect === undefined ? null : connectRejection,
     disabledFeatures: new Set(without.flatMap((feature) => [feature, ...(IMPLIED_FEATURES[feature] ?? [])])),
     checkSender(address) {
       // Delivery reports must get through (RFC 5321 §4.5.5) unless a rule rejects them explicitly.
@@ -128,7 +128,7 @@ export function explainConnection(
     step: name,
     refusal: rejection ? replyLine(rejection) : null,
   });
-  const connect = step('connect', connection ?? matched?.connection);
+  const connect = step('connect', connection ?? matched?.connectRejection);
   if (connect.refusal !== null) return { steps: [connect], dns: [] };
   const steps = [connect];
   if (matched?.rule.tls === 'required') {

@@ -51,7 +51,7 @@ export type DeviceCommand = Timed<
   | { type: 'DropDevicePasswords' }
   | { type: 'TrustDeviceCertificate'; certificate: DeviceCertificate }
   | { type: 'DistrustDeviceCertificate'; certificate: DeviceCertificate }
-  | { type: 'SwitchDevice'; on: boolean }
+  | { type: 'SetDeviceEnabled'; on: boolean }
   | { type: 'RemoveDevice' }
 >;
 
@@ -135,7 +135,7 @@ export const deviceDecider: Decider<DeviceCommand, DeviceEvent, Device, DeviceRe
         if (certificate === null || !hasCertificate(device, certificate)) return refuse('unknown');
         return accept({ type: 'DeviceCertificateDistrusted', certificate, at });
       }
-      case 'SwitchDevice':
+      case 'SetDeviceEnabled':
         return command.on === device.isOn ? accept() : accept({ type: 'DeviceSwitched', on: command.on, at });
       case 'RemoveDevice':
         return accept({ type: 'DeviceRemoved', at });

@@ -34,7 +34,7 @@ const ORIGINALS_OCTETS_MAX = 8 * HTML_OCTETS_MAX;
 const PARTS_RESERVED = 10;
 
 export interface DisarmedMessage {
-  readonly pieces: Iterable<Uint8Array>;
+  readonly chunks: Iterable<Uint8Array>;
   /** Exact copies of the HTML parts that changed, or of the attached messages that contain them. */
   readonly originals: readonly SmallFile[];
   /** The reader sees something other than what the sender wrote. */
@@ -94,7 +94,7 @@ export function disarmMessage(
       isAltered = true;
     } else rewrites.push([part, () => asAttachment(octets, part)]);
   }
-  return rewrites.length === 0 ? null : { pieces: rewrite(octets, root, rewrites), originals, isAltered };
+  return rewrites.length === 0 ? null : { chunks: rewrite(octets, root, rewrites), originals, isAltered };
 }
 
 const isEncodedComposite = ({ children, defects }: MimeEntity): boolean =>
@@ -108,7 +108,7 @@ function hidesMarkup(octets: Octets, part: MimeEntity): boolean {
   const inner = parseMime(toOctets(concatChunks(decodedBody(octets, part))));
   return (
     inner.kind === 'failed' ||
-    [...walkEntities(inner.mail)].some(
+    [...walkEntities(inner.value)].some(
       (entity) =>
         isActiveContent(entity.contentType.value) || isWinmail(entity) || isEncodedComposite(entity),
     )
@@ -156,9 +156,9 @@ function originalFile(part: MimeEntity, octets: Uint8Array, index: number): Smal
 
 function* rewrite(octets: Octets, root: MimeEntity, parts: readonly PartRewrite[]): Generator<Uint8Array> {
   let at = root.start;
-  for (const [part, pieces] of parts) {
+  for (const [part, chunks] of parts) {
     yield* octets.chunks(at, part.start);
-    yield* pieces();
+    yield* chunks();
     at = part.end;
   }
   yield* octets.chunks(at, octets.sizeBytes);

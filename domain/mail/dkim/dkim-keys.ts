@@ -21,7 +21,7 @@ export interface DkimKey {
 }
 
 export type DkimCommand = Timed<
-  | { type: 'MakeDkimKeys'; name: string; keys: readonly DkimKey[] }
+  | { type: 'CreateDkimKeys'; name: string; keys: readonly DkimKey[] }
   | { type: 'SignWithDkimKeys'; name: string }
   | { type: 'StopDkimSigning' }
   | { type: 'RevokeDkimKeys'; name: string }
@@ -65,7 +65,7 @@ export const dkimDecider: Decider<DkimCommand, DkimEvent, DomainDkim, DkimRefusa
     }
     const { name } = command;
     const existing = keySets.find((keySet) => keySet.name === name);
-    if (command.type === 'MakeDkimKeys') {
+    if (command.type === 'CreateDkimKeys') {
       const keys = command.keys.map(({ algorithm, selector, keyId, publicKey }) => ({
         algorithm,
         selector,

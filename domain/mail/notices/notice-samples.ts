@@ -24,10 +24,10 @@ import { forgottenPasswordNotice } from '#domain/partners/pdf/forgotten-notice.t
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import {
   invitationNotice,
+  keyUploadedNotice,
   mailboxReminder,
   newMessageNotice,
   newPasswordNotice,
-  ownKeyNotice,
   twoFactorRemovedNotice,
 } from '#domain/partners/webmail/notices.ts';
 import { receiptNotice } from '#domain/partners/webmail/recall-notices.ts';
@@ -92,7 +92,7 @@ function sampleBuilders(request: SampleRequest, user: string): Record<NoticeKind
         subject,
         customText,
         subjectPasswordProblem: null,
-        writtenAt: formatZonedTime(nowMs, language, timeZone),
+        sentAt: formatZonedTime(nowMs, language, timeZone),
         recipients: [
           { address: RECIPIENT, outcome: { kind: 'smime', isSigned: true } },
           { address: `carol@${domain}`, outcome: { kind: 'inside' } },
@@ -125,7 +125,7 @@ function sampleBuilders(request: SampleRequest, user: string): Record<NoticeKind
     signInCode: () => codeNotice(language, { site: 'webmail', code: '48201937', minutes: 10 }),
     passwordRequest: () => passwordRequestNotice(language, { address: RECIPIENT, link: facts.link, days: 7 }),
     passwordIssued: () => passwordIssuedNotice(language, { address: RECIPIENT, password: '4821390577' }),
-    keyUploaded: () => ownKeyNotice(language, { address: RECIPIENT, contact: SENDER_NAME }),
+    keyUploaded: () => keyUploadedNotice(language, { address: RECIPIENT, contact: SENDER_NAME }),
     contactCode: () => contactCodeNotice(language, { code: '48201937', company: domain, minutes: 10 }),
     contactConfirmation: () =>
       confirmationNotice(language, {
@@ -159,7 +159,7 @@ function sampleBuilders(request: SampleRequest, user: string): Record<NoticeKind
         kind: 'read',
         subject,
         recipient: RECIPIENT,
-        writtenAtMs: nowMs,
+        sentAtMs: nowMs,
         atMs: nowMs,
         timeZone,
       }),

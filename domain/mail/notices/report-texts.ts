@@ -1,6 +1,6 @@
 /** Texts of delivery reports. A report may go to anyone, so they never name a host, policy, key or setting. */
 import type { Language } from '#domain/kernel/language.ts';
-import { type CodeOf, createTranslator } from '#domain/kernel/text/message.ts';
+import { type CatalogueCode, createTranslator } from '#domain/kernel/text/message.ts';
 import de from '#locales/de/reports.json' with { type: 'json' };
 import en from '#locales/en/reports.json' with { type: 'json' };
 import fr from '#locales/fr/reports.json' with { type: 'json' };
@@ -11,7 +11,7 @@ export type ReportKind = 'failed' | 'delayed' | 'relayed';
 export const reportTexts = createTranslator({ en, de, nl, fr });
 
 /** One text in every language, for a report whose languages are chosen later. */
-export const translations = (code: CodeOf<typeof en>): Record<Language, string> => ({
+export const translations = (code: CatalogueCode<typeof en>): Record<Language, string> => ({
   en: reportTexts('en')(code),
   de: reportTexts('de')(code),
   nl: reportTexts('nl')(code),

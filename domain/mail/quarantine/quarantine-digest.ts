@@ -28,7 +28,7 @@ export interface WallTime {
 
 export type QuarantineDigestCommand = Timed<
   /** `setAt` is the local time of the change. Null `settings` disable the digest. */
-  | { type: 'SetHeldDigest'; settings: DigestSettings | null; setAt: WallTime }
+  | { type: 'SetQuarantineDigest'; settings: DigestSettings | null; setAt: WallTime }
   /** Records that the digest for `day` is being sent. `mails` counts the quarantined messages. */
   | { type: 'RecordDigestSent'; day: string; mails: number }
 >;

@@ -194,8 +194,8 @@ function scanDecoded(
   if (content === null) return null;
   const octets = toOctets(content);
   const parsed = parseMime(octets);
-  if (parsed.kind === 'failed' || parsed.mail.defects.includes('header-malformed')) return null;
-  return scanEntity({ ...scan, octets }, parsed.mail, { parent: null });
+  if (parsed.kind === 'failed' || parsed.value.defects.includes('header-malformed')) return null;
+  return scanEntity({ ...scan, octets }, parsed.value, { parent: null });
 }
 
 const BODY_TYPE = /^text\/(?:plain|html|enriched|calendar|rfc822-headers)$/;

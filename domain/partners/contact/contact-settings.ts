@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod';
-import { addressKey, domainOf } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import { defineSetting } from '#domain/kernel/setting.ts';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { commandWordSchema } from '#domain/partners/pdf/pdf-policy.ts';
@@ -47,7 +47,7 @@ export const contactSetting = defineSetting({
   schema: contactSettingsSchema,
   initial: contactSettingsSchema.parse(UNSET_SENDING_LIMITS),
   validate({ mailboxes }) {
-    const labels = mailboxes.map(({ address, label }) => `${domainOf(addressKey(address))} ${label}`);
+    const labels = mailboxes.map(({ address, label }) => `${getDomain(addressKey(address))} ${label}`);
     return new Set(labels).size < labels.length ? 'two-of-one-name' : null;
   },
   restore: (stored) => contactSettingsSchema.parse(stored),
@@ -55,8 +55,8 @@ export const contactSetting = defineSetting({
     change: {
       name: 'contact.setSettings',
       access: 'rules',
-      exposes: 'change-password-delivery',
-      harmless: ['uploadDays', ...Object.keys(sendingLimitsSchema.shape)],
+      sensitiveAction: 'change-password-delivery',
+      approvalExemption: ['uploadDays', ...Object.keys(sendingLimitsSchema.shape)],
     },
     audit: 'own-section',
   },

@@ -1,4 +1,4 @@
-/** Splits a message into what a reader sees: heading, texts, inline images and attachments. */
+/** Splits a message into what a reader sees: headers, texts, inline images and attachments. */
 
 import { Buffer } from 'node:buffer';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
@@ -34,7 +34,7 @@ export function readPartText(bytes: Octets, entity: MimeEntity): { text: string;
   };
 }
 
-export interface MessageHeading {
+export interface MessageHeaders {
   readonly from: string;
   readonly to: string;
   readonly cc: string;
@@ -43,19 +43,19 @@ export interface MessageHeading {
   readonly date: string;
 }
 
-/** `picture`: an image that a mail client shows between or below the texts. `mail`: a forwarded message. */
+/** `picture`: an image that a mail client shows between or below the texts. `message`: a forwarded message. */
 export type DisplayedPart =
   | { readonly kind: 'text' | 'picture' | 'invitation'; readonly entity: MimeEntity }
-  | { readonly kind: 'mail'; readonly content: MessageContent };
+  | { readonly kind: 'message'; readonly content: MessageContent };
 
 export interface MessageContent {
-  readonly heading: MessageHeading;
+  readonly headers: MessageHeaders;
   /** The visible parts, in display order. */
   readonly displayed: readonly DisplayedPart[];
   /** The text parts among `displayed`. */
   readonly texts: readonly MimeEntity[];
   /** By Content-ID without its brackets. */
-  readonly pictures: ReadonlyMap<string, MimeEntity>;
+  readonly inlineImages: ReadonlyMap<string, MimeEntity>;
   readonly attachments: readonly MailAttachment[];
 }
 
@@ -72,14 +72,14 @@ const ADDRESSES_CHARS_MAX = 2_000;
 const FORWARDED_DEPTH_MAX = 3;
 const FORWARDED_MAX = 20;
 /** Image types that can be rendered on a page. */
-const PICTURE = /^image\/(?:jpe?g|pjpeg|png|gif)$/;
+const RENDERABLE_IMAGE = /^image\/(?:jpe?g|pjpeg|png|gif)$/;
 const CALENDAR = /^(?:text\/calendar|application\/ics)$/;
 
 export function extractMessageContent(root: MimeEntity, depth = 0): MessageContent {
   const attachments: MailAttachment[] = listAttachments(root);
   const attached = new Set(attachments.map(({ entity }) => entity));
   const displayed: DisplayedPart[] = [];
-  const pictures = new Map<string, MimeEntity>();
+  const inlineImages = new Map<string, MimeEntity>();
   const attach = (entity: MimeEntity, name: string) =>
     attachments.push({ name: getFileName(entity) || name, type: entity.contentType.value, entity });
   const collect = (entity: MimeEntity): void => {
@@ -110,12 +110,12 @@ export function extractMessageContent(root: MimeEntity, depth = 0): MessageConte
     const [inner] = entity.children;
     if (CALENDAR.test(type)) showInvitation(entity);
     // RFC 2183 §2.10: an image without a disposition is displayed.
-    else if (PICTURE.test(type) && getDisposition(entity) !== 'attachment')
+    else if (RENDERABLE_IMAGE.test(type) && getDisposition(entity) !== 'attachment')
       displayed.push({ kind: 'picture', entity });
     else if (type.startsWith('message/') && inner !== undefined && depth < FORWARDED_DEPTH_MAX) {
-      if (displayed.filter(({ kind }) => kind === 'mail').length >= FORWARDED_MAX) return;
+      if (displayed.filter(({ kind }) => kind === 'message').length >= FORWARDED_MAX) return;
       const content = extractMessageContent(inner, depth + 1);
-      displayed.push({ kind: 'mail', content });
+      displayed.push({ kind: 'message', content });
       // Lift its attachments out, since few recipients can open an attached message.
       attachments.push(...content.attachments);
     }
@@ -133,27 +133,27 @@ export function extractMessageContent(root: MimeEntity, depth = 0): MessageConte
     const start = stripAngleBrackets(entity.contentType.parameters.get('start') ?? '');
     const main =
       entity.children.find((child) => start !== '' && getContentId(child) === start) ?? entity.children[0]!;
-    for (const child of entity.children) if (child !== main) collectPicture(child);
+    for (const child of entity.children) if (child !== main) collectInlineImage(child);
     collect(main);
   };
-  const collectPicture = (entity: MimeEntity): void => {
+  const collectInlineImage = (entity: MimeEntity): void => {
     if (attached.has(entity)) return;
-    if (entity.children.length > 0) for (const child of entity.children) collectPicture(child);
+    if (entity.children.length > 0) for (const child of entity.children) collectInlineImage(child);
     else {
       const id = getContentId(entity) || `${entity.start}`;
-      const existing = pictures.get(id);
-      if (existing) pictures.set(`${existing.start}`, existing); // A repeated Content-ID must not hide a file.
-      pictures.set(id, entity);
+      const existing = inlineImages.get(id);
+      if (existing) inlineImages.set(`${existing.start}`, existing); // A repeated Content-ID must not hide a file.
+      inlineImages.set(id, entity);
     }
   };
   // Images that the text references may also be sent as attachments.
   for (const { entity } of attachments) {
     const id = getContentId(entity);
-    if (id !== '' && entity.contentType.value.startsWith('image/')) pictures.set(id, entity);
+    if (id !== '' && entity.contentType.value.startsWith('image/')) inlineImages.set(id, entity);
   }
   collect(root);
   const texts = displayed.flatMap((part) => (part.kind === 'text' ? [part.entity] : []));
-  return { heading: toHeading(root.header), displayed, texts, pictures, attachments };
+  return { headers: toMessageHeaders(root.header), displayed, texts, inlineImages, attachments };
 }
 
 function containsType(entity: MimeEntity, type: string): boolean {
@@ -165,7 +165,7 @@ const getContentId = (entity: MimeEntity): string =>
 
 const stripAngleBrackets = (id: string): string => id.trim().replace(/^<|>$/g, '');
 
-function toHeading(header: Header): MessageHeading {
+function toMessageHeaders(header: Header): MessageHeaders {
   return {
     from: formatAddressField(header, 'from'),
     to: formatAddressField(header, 'to'),

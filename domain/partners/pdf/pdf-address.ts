@@ -16,27 +16,27 @@ const FIRST_WAIT_MS = 5_000;
 const WAIT_MS_MAX = 30 * MINUTE_MS; // Longer would lock out a whole company.
 const RESET_AFTER_MS = DAY_MS;
 
-export type PdfAddressCommand = Timed<{ type: 'FailPdfAddress' } | { type: 'ClearPdfAddress' }>;
+export type PdfAddressCommand = Timed<{ type: 'RecordIpFailure' } | { type: 'ClearIpFailures' }>;
 
 export type PdfAddressEvent = Timed<{ type: 'PdfAddressFailed' } | { type: 'PdfAddressCleared' }>;
 
-export interface PdfAddress {
+export interface IpLockout {
   readonly failures: number;
   readonly lastEventAt: Instant;
   /** Attempts before this time are rejected unchecked. */
   readonly lockedUntil: Instant;
 }
 
-export const pdfAddressDecider: Decider<PdfAddressCommand, PdfAddressEvent, PdfAddress, 'locked'> = {
+export const pdfAddressDecider: Decider<PdfAddressCommand, PdfAddressEvent, IpLockout, 'locked'> = {
   initialState: { failures: 0, lastEventAt: 0, lockedUntil: 0 },
   schemas: { PdfAddressFailed: 1, PdfAddressCleared: 1 },
 
   decide(command, address) {
     const { at } = command;
     switch (command.type) {
-      case 'FailPdfAddress':
+      case 'RecordIpFailure':
         return at < address.lockedUntil ? refuse('locked') : accept({ type: 'PdfAddressFailed', at });
-      case 'ClearPdfAddress':
+      case 'ClearIpFailures':
         return address.failures === 0 ? accept() : accept({ type: 'PdfAddressCleared', at });
     }
   },

@@ -62,8 +62,8 @@ export type PdfPairCommand = Timed<
   | { type: 'RequestPdfNotice' }
   /** Erases all passwords along with the partner's data. The next PDF gets a new one. */
   | { type: 'ErasePdfPasswords' }
-  /** `asked` is the version of the request that the notice fulfils. */
-  | { type: 'RecordPdfNotice'; asked: number }
+  /** `requestVersion` identifies the request that the notice fulfils. */
+  | { type: 'RecordPdfNotice'; requestVersion: number }
   | { type: 'SetPdfLanguage'; language: Language }
 >;
 
@@ -186,8 +186,8 @@ export const pdfPairDecider: Decider<PdfPairCommand, PdfPairEvent, PdfPair, PdfP
           return refuse('another-pair');
         return pair.pendingNoticeVersion === null ? accept({ type: 'PdfNoticeAsked', at }) : accept();
       case 'RecordPdfNotice':
-        return pair.pendingNoticeVersion === command.asked
-          ? accept({ type: 'PdfNoticeSent', asked: command.asked, at })
+        return pair.pendingNoticeVersion === command.requestVersion
+          ? accept({ type: 'PdfNoticeSent', asked: command.requestVersion, at })
           : accept();
       case 'SetPdfLanguage':
         if (pair.language === command.language) return accept();
@@ -282,18 +282,18 @@ export function pairVisibleTo(pair: PdfPair, password: number | undefined): PdfP
  * password that the partner chose invalidates all earlier ones, since they may have changed it because it was
  * compromised. A superseded password has no expiry: its gateway used it until its merge was complete.
  */
-export function replyPasswords(pair: PdfPair, writtenAt: Instant): readonly PdfPassword[] {
+export function replyPasswords(pair: PdfPair, sentAt: Instant): readonly PdfPassword[] {
   const chosenIndex = pair.passwords.findLastIndex(({ origin }) => origin === 'chosen');
   return pair.passwords
     .slice(Math.max(chosenIndex, 0))
-    .filter((password) => password.supersededIndex !== undefined || validUntil(password) > writtenAt)
+    .filter((password) => password.supersededIndex !== undefined || validUntil(password) > sentAt)
     .reverse();
 }
 
 /** When the partner chose the password that now applies to this older message, or null if its original password applies. */
-export function findChosenPasswordTime(pair: PdfPair, writtenAt: Instant, at: Instant): Instant | null {
+export function findChosenPasswordTime(pair: PdfPair, sentAt: Instant, at: Instant): Instant | null {
   const current = currentPassword(pair, at);
-  return current?.origin === 'chosen' && current.since > writtenAt ? current.since : null;
+  return current?.origin === 'chosen' && current.since > sentAt ? current.since : null;
 }
 
 /** Whether the partner has chosen a password since this time, on either side of a partition. */
@@ -303,10 +303,10 @@ export const hasChosenSince = ({ passwords }: PdfPair, at: Instant): boolean =>
 /** A session ends when the password that opened it expires or is replaced. */
 export function isSessionValid(
   pair: PdfPair,
-  session: { readonly password: number; readonly writtenAt: Instant; readonly openedAt: Instant },
+  session: { readonly password: number; readonly sentAt: Instant; readonly openedAt: Instant },
   at: Instant,
 ): boolean {
-  const passwords = replyPasswords(pairVisibleTo(pair, session.password), session.writtenAt);
+  const passwords = replyPasswords(pairVisibleTo(pair, session.password), session.sentAt);
   const password = passwords.find(({ version }) => version === session.password);
   if (!password) return false;
   return (

@@ -124,13 +124,13 @@ export const pdfPolicySetting = defineSetting({
   normalise: omitUnusedSettings,
   validate: findRefusal,
   restore: (stored) => pdfPolicySchema.parse(stored),
-  versions: { newest: CURRENT_SCHEMA, oldestFor: oldestSchemaVersion },
+  versions: { newest: CURRENT_SCHEMA, minVersionFor: oldestSchemaVersion },
   admin: {
     change: {
       name: 'pdf.setPolicy',
       access: 'rules',
-      exposes: 'change-password-delivery',
-      harmless: ['expiresAfterDays', 'registration', 'replyExpiresAfterDays', 'attachOriginal'],
+      sensitiveAction: 'change-password-delivery',
+      approvalExemption: ['expiresAfterDays', 'registration', 'replyExpiresAfterDays', 'attachOriginal'],
     },
     audit: 'own-section',
   },

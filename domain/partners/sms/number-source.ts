@@ -2,7 +2,7 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { UserFacts } from '#domain/policy/facts.ts';
-import { countryCodeOf, parsePhoneNumber } from './phone-number.ts';
+import { getCountryCode, parsePhoneNumber } from './phone-number.ts';
 import type { PhoneRecord } from './phone-record.ts';
 import type { SmsSettings } from './sms-settings.ts';
 
@@ -21,7 +21,7 @@ export function findNumberSource(
   const [number] = Object.entries(attributes)
     .flatMap(([name, values]) => (name.toLowerCase() === directoryAttribute.toLowerCase() ? values : []))
     .flatMap((text) => parsePhoneNumber(text, defaultCountry) ?? []);
-  if (number) return { kind: 'directory', number, country: countryCodeOf(number) };
+  if (number) return { kind: 'directory', number, country: getCountryCode(number) };
   return stored ?? { kind: isLookupPending ? 'directory-pending' : 'no-number' };
 }
 

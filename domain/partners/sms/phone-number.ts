@@ -34,14 +34,14 @@ const NATIONAL_LENGTHS: Readonly<Record<string, readonly number[]>> = {
 };
 
 /** The country code of a number in international form, without the plus sign. */
-export const countryCodeOf = (number: string): string => COUNTRY_CODE.exec(number.slice(1))?.[0] ?? '';
+export const getCountryCode = (number: string): string => COUNTRY_CODE.exec(number.slice(1))?.[0] ?? '';
 
 /** Returns null unless the text is one complete number. A national number needs `defaultCountry`, such as `41`. */
 export function parsePhoneNumber(text: string, defaultCountry: string | null): string | null {
   const compact = stripBidiControls(text.normalize('NFKC')).replace(/[\s()./\p{Pd}]/gu, '');
   const [, prefix, digits] = /^(\+|00)?(\d+)$/.exec(compact) ?? [];
   if (digits === undefined) return null;
-  const country = prefix ? countryCodeOf(`+${digits}`) : defaultCountry;
+  const country = prefix ? getCountryCode(`+${digits}`) : defaultCountry;
   if (!country) return null;
   // Otherwise `41791234567` would get a second country code.
   if (!prefix && !digits.startsWith('0') && !NO_TRUNK_PREFIX_COUNTRIES.includes(country)) return null;
@@ -58,4 +58,4 @@ export function parsePhoneNumber(text: string, defaultCountry: string | null): s
 
 /** Enough for its owner to recognise the number. */
 export const maskPhoneNumber = (number: string): string =>
-  `+${countryCodeOf(number)} ••• ••${number.slice(-2)}`;
+  `+${getCountryCode(number)} ••• ••${number.slice(-2)}`;

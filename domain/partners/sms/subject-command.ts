@@ -4,7 +4,7 @@ import { findCommandCandidates, textsInBraces } from '#domain/formats/mime/subje
 import type { Language } from '#domain/kernel/language.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { SMS_WORD } from '#domain/policy/commands/subject-commands.ts';
-import { countryCodeOf, parsePhoneNumber } from './phone-number.ts';
+import { getCountryCode, parsePhoneNumber } from './phone-number.ts';
 import { allowsCountry, type NumberRules } from './sms-settings.ts';
 
 /** In the form that `removeCommands` expects. */
@@ -33,7 +33,7 @@ export function parseSubjectNumber(
   const [number] = numbers;
   if (number === undefined) return null;
   if (number === null || numbers.size > 1) return { kind: 'invalid' };
-  return allowsCountry(rules, countryCodeOf(number))
+  return allowsCountry(rules, getCountryCode(number))
     ? { kind: 'number', number }
     : { kind: 'country-not-allowed' };
 }

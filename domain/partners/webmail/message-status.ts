@@ -14,7 +14,7 @@ export type AccessChange =
   { readonly action: 'recall' | 'withdraw' } | { readonly action: 'expire'; readonly untilMs: Instant };
 
 /** What a server found. `gone`: the message had already expired, or the recipient had deleted it. */
-export type RecallFinding = 'unread' | 'read' | 'gone';
+export type RecallOutcome = 'unread' | 'read' | 'gone';
 
 /** `ended`: the message was never read before it expired or the recipient closed the mailbox. */
 export type SenderNotification = 'read' | 'ended';
@@ -37,7 +37,7 @@ export interface RequestDetails {
 
 interface ServerResponse {
   readonly server: string;
-  readonly found: RecallFinding;
+  readonly found: RecallOutcome;
   readonly node: string;
 }
 
@@ -72,9 +72,9 @@ interface AccessRequest extends RequestDetails {
   readonly at: Instant;
   /** Only for an expiry. */
   readonly untilMs?: Instant;
-  readonly found: Readonly<Record<string, RecallFinding>>;
+  readonly found: Readonly<Record<string, RecallOutcome>>;
   /** The combined finding, or null until the servers have responded. */
-  readonly outcome: RecallFinding | null;
+  readonly outcome: RecallOutcome | null;
   /** The gateway that notifies the sender. */
   readonly node: string;
 }
@@ -184,8 +184,8 @@ function withResponse(
 /** A message that was read on any server counts as read. */
 function combineFindings(
   action: AccessChange['action'],
-  findings: readonly (RecallFinding | undefined)[],
-): RecallFinding | null {
+  findings: readonly (RecallOutcome | undefined)[],
+): RecallOutcome | null {
   if (action === 'recall' && findings.includes('read')) return 'read';
   if (findings.includes(undefined)) return null;
   // A deletion on one server reaches the other, whatever the new expiry.
@@ -199,7 +199,7 @@ const ACCESS_RESULTS = ['was-read', 'expiry-set', 'withdrawn', 'taken-back', 'wa
 /** The result of a request, as it is traced and reported to the sender. */
 export type AccessResult = (typeof ACCESS_RESULTS)[number];
 
-const RESULTS: Readonly<Record<AccessChange['action'], Readonly<Record<RecallFinding, AccessResult>>>> = {
+const RESULTS: Readonly<Record<AccessChange['action'], Readonly<Record<RecallOutcome, AccessResult>>>> = {
   recall: { unread: 'taken-back', read: 'was-read', gone: 'was-gone' },
   withdraw: { unread: 'taken-back', read: 'withdrawn', gone: 'was-gone' },
   expire: { unread: 'expiry-set', read: 'expiry-set', gone: 'was-gone' },

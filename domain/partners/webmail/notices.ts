@@ -14,7 +14,7 @@ import { noticeTexts } from '../notices/notice-texts.ts';
  * `own`: the recipient already knows it. `separately`: it comes from a messenger or an operator. `sms`: by SMS.
  * Otherwise, who passes it on.
  */
-export type KnownPassword = 'own' | 'separately' | 'sms' | { readonly sharedBy: string };
+export type PasswordDelivery = 'own' | 'separately' | 'sms' | { readonly sharedBy: string };
 
 /** Asks the recipient to choose a password. Until then, `link` opens the mailbox. */
 export function invitationNotice(
@@ -49,7 +49,7 @@ export function newPasswordNotice(
   input: {
     readonly sender: string;
     readonly url: string;
-    readonly password: Exclude<KnownPassword, 'own'>;
+    readonly password: Exclude<PasswordDelivery, 'own'>;
     readonly isTwoFactorRemoved: boolean;
   },
 ): NoticeContent {
@@ -95,7 +95,7 @@ export function newMessageNotice(
     readonly sender: string;
     readonly link: string;
     readonly address: string;
-    readonly password: KnownPassword;
+    readonly password: PasswordDelivery;
     readonly signIn?: readonly SignInMethod[];
   },
 ): NoticeContent {
@@ -143,7 +143,7 @@ export function mailboxReminder(
 }
 
 /** A certificate or key was uploaded for `address`, which anyone with the password could have done. */
-export function ownKeyNotice(
+export function keyUploadedNotice(
   language: Language,
   { address, contact }: { readonly address: string; readonly contact: string },
 ): NoticeContent {

@@ -15,12 +15,12 @@ export interface RecallLinks {
 export function recallButtons(
   language: Language,
   links: RecallLinks,
-  byEmail: 'recall' | 'withdraw',
+  emailAction: 'recall' | 'withdraw',
 ): NoticeButton[] {
   const t = noticeTexts(language);
   return [
-    { label: t(`recallOffer.page.${byEmail}`), url: links.page },
-    { label: t(`recallOffer.byEmail.${byEmail}`), url: links[byEmail] },
+    { label: t(`recallOffer.page.${emailAction}`), url: links.page },
+    { label: t(`recallOffer.byEmail.${emailAction}`), url: links[emailAction] },
   ];
 }
 
@@ -35,7 +35,7 @@ export interface Receipt {
   /** Empty if a rule hides it, or if it is not known. */
   readonly subject: string;
   readonly recipient: string;
-  readonly writtenAtMs: number;
+  readonly sentAtMs: number;
   readonly atMs: number;
   readonly part?: OnlinePart | undefined;
   /** For `expiry-set`. */
@@ -51,14 +51,14 @@ export function receiptNotice(
   language: Language,
   receipt: Receipt & { readonly timeZone: string; readonly links?: RecallLinks | null },
 ): NoticeContent & { readonly fromName: string } {
-  const { kind, subject, recipient, writtenAtMs, atMs, part, untilMs = atMs, timeZone, links } = receipt;
+  const { kind, subject, recipient, sentAtMs, atMs, part, untilMs = atMs, timeZone, links } = receipt;
   const t = noticeTexts(language);
   const isPartRemoved = part !== undefined && (kind === 'taken-back' || kind === 'withdrawn');
   const title = isPartRemoved ? t(`receipt.partSubjects.${part}`) : t(`receipt.subjects.${kind}`);
   const params = {
     quotedSubject: subject === '' ? '' : t('quotedSubject', { subject }),
     recipient,
-    sentOn: formatDay(writtenAtMs, language, timeZone),
+    sentOn: formatDay(sentAtMs, language, timeZone),
     time: formatZonedTime(kind === 'expiry-set' ? untilMs : atMs, language, timeZone),
   };
   const paragraphs = [

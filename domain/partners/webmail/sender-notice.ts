@@ -46,7 +46,7 @@ export interface SenderNotice {
   /** The message's subject without commands; may be empty. */
   readonly subject: string;
   /** In the sender's local time. */
-  readonly writtenAt: string;
+  readonly sentAt: string;
   readonly timeZone?: string;
   readonly recipients: readonly { readonly address: string; readonly outcome: RecipientOutcome }[];
   /** Why the password given in the subject was rejected. */
@@ -75,7 +75,7 @@ export interface RecallOffer {
 }
 
 export function buildSenderNotice(notice: SenderNotice): NoticeContent & { readonly fromName: string } {
-  const { language, writtenAt: date, recall, expiryProblem } = notice;
+  const { language, sentAt: date, recall, expiryProblem } = notice;
   const t = noticeTexts(language);
   const subject = truncate(notice.subject);
   const { pdfPasswords, mailboxPasswords } = listDisclosedPasswords(notice);
@@ -178,9 +178,9 @@ function recipientText(
 ): string {
   const t = noticeTexts(language);
   const { files, codes = [] } = outcome;
-  const linked = files ? [`${t('sender.files')} ${passwordText(language, files)}`] : [];
+  const fileLines = files ? [`${t('sender.files')} ${passwordText(language, files)}`] : [];
   const byCode = codes.map((method) => t(`sender.alsoByCode.${method}`));
-  return [address, outcomeText(language, outcome, timeZone), ...linked, ...byCode].join('\n    ');
+  return [address, outcomeText(language, outcome, timeZone), ...fileLines, ...byCode].join('\n    ');
 }
 
 function outcomeText(language: Language, outcome: RecipientOutcome, timeZone?: string): string {

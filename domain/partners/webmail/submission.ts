@@ -21,12 +21,12 @@ export interface SubmissionHeader {
 }
 
 /** Checks that the From field is this address. A compromised webmail server could forge another. */
-export function isWrittenBy(bytes: Octets, address: string): boolean {
+export function hasFromAddress(bytes: Octets, address: string): boolean {
   const head = Buffer.from(bytes.slice(0, Math.min(bytes.sizeBytes, HEAD_BYTES_MAX)));
   const end = head.indexOf('\r\n\r\n');
   const header = end < 0 ? null : parseHeader(head.subarray(0, end + 4), 0);
   const from = header && parseFrom(header.fields);
-  return from?.ok === true && addressKey(from.address.text) === addressKey(address);
+  return from?.ok === true && addressKey(from.addressError.text) === addressKey(address);
 }
 
 /** Allows for an uploaded key with many third-party signatures. */

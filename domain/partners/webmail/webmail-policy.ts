@@ -69,7 +69,7 @@ export const webmailPolicySetting = defineSetting({
   restore: (stored) => webmailPolicySchema.parse(stored),
   versions: {
     newest: 2,
-    oldestFor: (policy) => (SCHEMA_2_FIELDS.some((name) => name in toRecordedPolicy(policy)) ? 2 : 1),
+    minVersionFor: (policy) => (SCHEMA_2_FIELDS.some((name) => name in toRecordedPolicy(policy)) ? 2 : 1),
   },
   admin: {
     change: {
@@ -80,8 +80,8 @@ export const webmailPolicySetting = defineSetting({
         senderControl: z.boolean().optional(),
         shortPasswords: z.boolean().optional(),
       }),
-      exposes: 'change-password-delivery',
-      harmless: [
+      sensitiveAction: 'change-password-delivery',
+      approvalExemption: [
         'look',
         'keepDays',
         'announceEveryMinutes',

@@ -52,7 +52,7 @@ export type CaCommand = Timed<
   /** Takes the private key offline, so that no gateway has it. */
   | { type: 'RemoveAuthorityKey' }
   /** Until then the key is available on one gateway, in memory only. */
-  | { type: 'LendAuthorityKey'; until: Instant }
+  | { type: 'LoadCaKeyTemporarily'; until: Instant }
 >;
 
 export type CaEvent = Timed<
@@ -93,7 +93,7 @@ export type CertificateAuthority =
       /** Revocations were recorded after the last CRL. */
       readonly crlIsDue: boolean;
       /** The private key is offline. */
-      readonly keyIsAway?: true;
+      readonly isKeyOffline?: true;
     };
 
 export const caDecider: Decider<CaCommand, CaEvent, CertificateAuthority, CaRefusal> = {
@@ -135,9 +135,9 @@ export const caDecider: Decider<CaCommand, CaEvent, CertificateAuthority, CaRefu
         return serials.length === 0 ? accept() : accept({ type: 'SerialsRevoked', serials, reason, at });
       }
       case 'RemoveAuthorityKey':
-        return ca.keyIsAway ? accept() : accept({ type: 'AuthorityKeyRemoved', at: command.at });
-      case 'LendAuthorityKey':
-        if (!ca.keyIsAway) return refuse('key-is-here');
+        return ca.isKeyOffline ? accept() : accept({ type: 'AuthorityKeyRemoved', at: command.at });
+      case 'LoadCaKeyTemporarily':
+        if (!ca.isKeyOffline) return refuse('key-is-here');
         return accept({ type: 'AuthorityKeyLent', until: command.until, at: command.at });
     }
   },
@@ -166,7 +166,7 @@ export const caDecider: Decider<CaCommand, CaEvent, CertificateAuthority, CaRefu
         return { ...ca, crl, crlIsDue: false };
       }
       case 'AuthorityKeyRemoved':
-        return { ...ca, keyIsAway: true };
+        return { ...ca, isKeyOffline: true };
       case 'AuthorityKeyLent':
         return ca; // For the audit log only: the loan expires by itself.
     }

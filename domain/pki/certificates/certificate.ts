@@ -70,8 +70,8 @@ export type CertificateCommand = Timed<
       keyKnownFor: readonly string[];
     } & CertificateDetails)
   | ({ type: 'RecordIssuedCertificate'; authorityId: string } & CertificateDetails)
-  /** `again` also records it if the certificate is trusted already, because who vouches for it determines who may use it. */
-  | { type: 'TrustCertificate'; again?: boolean }
+  /** `force` also records it if the certificate is trusted already, because who vouches for it determines who may use it. */
+  | { type: 'TrustCertificate'; force?: boolean }
   | { type: 'DistrustCertificate' }
   /**
    * Erased with its owner. A certificate from our own CA stays known, so that the CA can report its status, but is no
@@ -158,7 +158,7 @@ export const certificateDecider: Decider<
     }
     switch (command.type) {
       case 'TrustCertificate':
-        if (certificate.trust === 'trusted' && !command.again) return accept();
+        if (certificate.trust === 'trusted' && !command.force) return accept();
         if (command.at >= certificate.facts.notAfter) return refuse('expired');
         return accept({ type: 'CertificateTrusted', at: command.at });
       case 'DistrustCertificate':

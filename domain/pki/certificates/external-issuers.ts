@@ -3,7 +3,7 @@
  *
  * Stream `external-issuers`. Users without an external issuer get certificates from our own CA.
  */
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import { ALL_DOMAINS } from './certificate-profile.ts';
@@ -174,7 +174,7 @@ function normalizeIssuer(issuer: ExternalIssuer): ExternalIssuer {
 
 /** The issuers that may serve an address, by precedence: those for groups first, and its own domain before `*`. */
 export function listIssuersForAddress(issuers: ExternalIssuers, address: string): ExternalIssuer[] {
-  const addressDomain = domainOf(address).toLowerCase();
+  const addressDomain = getDomain(address).toLowerCase();
   const rank = ({ domain, group }: ExternalIssuer): string =>
     `${Number(group === undefined)}${Number(domain !== addressDomain)}${entryKey(group ?? '')}`;
   return issuers

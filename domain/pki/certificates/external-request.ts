@@ -55,7 +55,7 @@ export type ExternalRequestCommand = Timed<
   | ({ type: 'DeferExternalRequest'; expectedResume: string } & RetryState)
   /** `why` is the reason for the rejection, for operators. */
   | { type: 'RefuseExternalRequest'; why: string }
-  | ({ type: 'AnswerExternalRequest' } & IssuerResponse)
+  | ({ type: 'CompleteExternalRequest' } & IssuerResponse)
 >;
 
 export type ExternalRequestEvent = Timed<
@@ -116,7 +116,7 @@ export const externalRequestDecider: Decider<
       }
       case 'RefuseExternalRequest':
         return accept({ type: 'ExternalRequestRefused', why: command.why, at });
-      case 'AnswerExternalRequest': {
+      case 'CompleteExternalRequest': {
         const { certificate, notAfter } = command;
         return accept({ type: 'ExternalRequestAnswered', certificate, notAfter, at });
       }

@@ -20,9 +20,9 @@ export interface CaRequest {
 }
 
 export type IssuingCommand = Timed<
-  | { type: 'ChooseIssuingAuthority'; purpose: CaPurpose; authorityId: string }
-  | ({ type: 'RequestAuthority' } & CaRequest)
-  | { type: 'DropAuthorityRequest'; authorityId: string }
+  | { type: 'SetIssuingCa'; purpose: CaPurpose; authorityId: string }
+  | ({ type: 'RequestCa' } & CaRequest)
+  | { type: 'CancelCaRequest'; authorityId: string }
 >;
 
 export type IssuingEvent = Timed<
@@ -56,16 +56,16 @@ export const issuingDecider: Decider<IssuingCommand, IssuingEvent, IssuingCas, '
   decide(command, issuing) {
     const { authorityId, at } = command;
     switch (command.type) {
-      case 'ChooseIssuingAuthority': {
+      case 'SetIssuingCa': {
         const { purpose } = command;
         if (issuing[purpose] === authorityId) return accept();
         return accept({ type: 'IssuingAuthorityChosen', purpose, authorityId, at });
       }
-      case 'RequestAuthority': {
+      case 'RequestCa': {
         const { keyId, request } = command;
         return accept({ type: 'AuthorityRequested', authorityId, keyId, request, at });
       }
-      case 'DropAuthorityRequest':
+      case 'CancelCaRequest':
         if (!issuing.requests.some((request) => request.authorityId === authorityId))
           return refuse('unknown');
         return accept({ type: 'AuthorityRequestDropped', authorityId, at });

@@ -38,7 +38,7 @@ export const ownerNoticesSetting = defineSetting({
       name: 'certificates.ownerNotices',
       access: 'certificates',
       roles: ['user-operator', 'ca-operator'],
-      alsoIn: ['trust'],
+      additionalAreas: ['trust'],
     },
     change: { name: 'certificates.chooseOwnerNotices', access: 'certificates' },
     page: 'expiring',

@@ -20,7 +20,12 @@ export const discoverySetting = defineSetting({
   schema: discoverySettingsSchema,
   initial: { enabled: false, only: [], except: [] },
   admin: {
-    change: { name: 'discovery.configure', access: 'trust', needsReason: true, exposes: 'change-trust' },
+    change: {
+      name: 'discovery.configure',
+      access: 'trust',
+      needsReason: true,
+      sensitiveAction: 'change-trust',
+    },
     audit: 'own-section',
   },
 });

@@ -39,7 +39,7 @@ export const keyStorageSetting = defineSetting({
   field: null,
   schema: keyStorageSchema,
   initial: { authorities: false, signing: false, decryption: false, dkim: false },
-  versions: { newest: 2, oldestFor: ({ openpgp }) => (openpgp ? 2 : 1) },
+  versions: { newest: 2, minVersionFor: ({ openpgp }) => (openpgp ? 2 : 1) },
   admin: { audit: 'row' },
 });
 
@@ -62,4 +62,5 @@ export const isGeneratedInHsm = (
 ): boolean => policy[hsmKeyKind(key)];
 
 /** Whether the policy requires separate keys for signing and decryption. */
-export const separatesKeys = ({ signing, decryption }: KeyStoragePolicy): boolean => signing !== decryption;
+export const requiresSeparateKeys = ({ signing, decryption }: KeyStoragePolicy): boolean =>
+  signing !== decryption;

@@ -42,8 +42,8 @@ export type PartnerKeyCommand = Timed<
       /** The key contains its owner's revocation. */
       revoked?: boolean;
     } & PartnerKeyDetails)
-  /** `again` also records it if the key is trusted already, because who vouches for it determines who may use it. */
-  | { type: 'TrustPartnerKey'; again?: boolean }
+  /** `force` also records it if the key is trusted already, because who vouches for it determines who may use it. */
+  | { type: 'TrustPartnerKey'; force?: boolean }
   | { type: 'DistrustPartnerKey' }
   | { type: 'ErasePartnerKey' }
   | { type: 'RevokePartnerKey' }
@@ -91,7 +91,7 @@ export const partnerKeyDecider: Decider<PartnerKeyCommand, PartnerKeyEvent, Part
     }
     switch (command.type) {
       case 'TrustPartnerKey':
-        if (key.status === 'trusted' && !command.again) return accept();
+        if (key.status === 'trusted' && !command.force) return accept();
         if (key.facts.expiresAt !== null && command.at >= key.facts.expiresAt) return refuse('expired');
         return accept({ type: 'PartnerKeyTrusted', at: command.at });
       case 'DistrustPartnerKey':

@@ -19,7 +19,7 @@ export type KeyAssignmentCommand = Timed<
   /** `key`: `smime/<sha256>` or `openpgp/<fingerprint>`. */
   | { type: 'AssignKey'; target: string; key: string }
   | { type: 'UnassignKey'; target: string; key: string }
-  | { type: 'ChooseTagMark'; target: string; mark: SubaddressSeparator }
+  | { type: 'SetSubaddressSeparator'; target: string; mark: SubaddressSeparator }
   /** `target` is a domain or `EVERY_DOMAIN`. Null removes its setting. */
   | { type: 'ChooseFirstUse'; target: string; enabled: boolean | null }
 >;
@@ -50,7 +50,7 @@ export const keyAssignmentDecider: Decider<
 
   decide(command, assignments) {
     const { target, at } = command;
-    if (command.type === 'ChooseTagMark') {
+    if (command.type === 'SetSubaddressSeparator') {
       const { mark } = command;
       return mark === assignments.mark ? accept() : accept({ type: 'TagMarkChosen', target, mark, at });
     }

@@ -80,7 +80,7 @@ export type PartnerCommand = Timed<
       /** The profile's current capabilities. Empty for `automatic`. */
       capabilities: readonly Capability[];
       /** Unchanged if absent. */
-      form?: MailForm | undefined;
+      form?: MessageFormat | undefined;
     }
 >;
 
@@ -94,7 +94,7 @@ export type PartnerEvent = Timed<
       profile: ProfileName;
       capabilities: readonly Capability[];
       /** If absent, the rules decide. */
-      form?: MailForm;
+      form?: MessageFormat;
     }
 >;
 
@@ -105,7 +105,7 @@ export interface Partner {
   readonly announced: (Announcement & { readonly learntAt: Instant }) | null;
   /** If null, the announced capabilities apply. */
   readonly profile: { readonly name: ProfileName; readonly capabilities: readonly Capability[] } | null;
-  readonly form?: MailForm | undefined;
+  readonly form?: MessageFormat | undefined;
   /** The key that was trusted on first use, for encryption only. */
   readonly pinned?: { readonly key: string; readonly since: Instant };
 }
@@ -247,7 +247,7 @@ function intersection(
 }
 
 /** The message format that the user's client needs. The rules decide anything that is absent. */
-export interface MailForm {
+export interface MessageFormat {
   readonly signForm?: 'clear' | 'opaque' | undefined;
   /** The subject is never readable outside the encryption (RFC 9788), whatever the rule says. */
   readonly headers?: 'hidden' | undefined;

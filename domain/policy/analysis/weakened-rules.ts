@@ -15,7 +15,7 @@ import { reason } from '../reasons.ts';
 import { DIRECTIONS } from '../rules/coverage.ts';
 import { appliesOnlyOnRequest } from '../rules/protection-requests.ts';
 import { isEnforced, type Rule } from '../rules/rule.ts';
-import { actionsNamed, deliversToRecipient, endsMessage, recipientAction } from '../rules/rule-actions.ts';
+import { deliversToRecipient, findActions, isTerminalPass, recipientAction } from '../rules/rule-actions.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
 import { stricterEncrypt, stricterScan } from '../rules/stricter-actions.ts';
 import { problemAt, type RuleSetProblem } from '../schema-problems.ts';
@@ -32,14 +32,14 @@ const INHERITED_PROTECTIONS: readonly Loss[] = ['subject', 'scan', 'alert'];
 /** The protection that `later` requires and `earlier` does not provide. */
 export function protectionLosses(earlier: Rule, later: Rule): Loss[] {
   if (!deliversToRecipient(earlier)) return [];
-  if (!deliversToRecipient(later)) return later.passes.some(endsMessage) ? ['stop'] : [];
+  if (!deliversToRecipient(later)) return later.passes.some(isTerminalPass) ? ['stop'] : [];
   const losses = encryptionLosses(earlier, later);
-  const [ownScan] = actionsNamed(earlier.passes, 'scan');
-  const [scan] = actionsNamed(later.passes, 'scan');
+  const [ownScan] = findActions(earlier.passes, 'scan');
+  const [scan] = findActions(later.passes, 'scan');
   if (scan && (!ownScan || JSON.stringify(stricterScan(ownScan, scan)) !== JSON.stringify(ownScan)))
     losses.push('scan');
   const alertRecipients = ({ passes }: Rule): string[] =>
-    actionsNamed(passes, 'alert').flatMap(({ to }) => to);
+    findActions(passes, 'alert').flatMap(({ to }) => to);
   if (alertRecipients(later).some((address) => !alertRecipients(earlier).includes(address)))
     losses.push('alert');
   return losses;

@@ -10,7 +10,7 @@ import {
   choiceCondition,
   type DescribeValue,
   type Test,
-  text,
+  textSchema,
 } from './condition-kind.ts';
 import { addressWarnings, compileOperand, operandProblems } from './named-lists.ts';
 
@@ -26,7 +26,7 @@ interface AddressConditionSpec {
  */
 const addressCondition = (spec: AddressConditionSpec): ConditionDefinition<string | string[]> => ({
   since: 1,
-  schema: z.union([text, z.array(text).min(1)]),
+  schema: z.union([textSchema, z.array(textSchema).min(1)]),
   test: (operand, { lists }) => spec.test(compileOperand(operand, 'address', lists)),
   describeValue: spec.describeValue,
   problems: (operand, { lists }) => operandProblems(operand, 'address', lists),

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { isRegExp, regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
 import type { MailFacts, RecipientFacts } from '../facts.ts';
-import { type ConditionDefinition, type PartialMatch, text } from './condition-kind.ts';
+import { type ConditionDefinition, type PartialMatch, textSchema } from './condition-kind.ts';
 import { compileOperand, isList, operandProblems, quoteWarnings } from './named-lists.ts';
 import type { Definitions } from './rule-set-definitions.ts';
 
@@ -131,9 +131,9 @@ export const attachment: ConditionDefinition<AttachmentOperand> = {
   requiredSchema: ({ detectedType }) => (detectedType === undefined ? 1 : 7),
   schema: z.strictObject({
     any: z.boolean().optional(),
-    name: text.optional(),
-    type: text.optional(),
-    detectedType: z.union([text, z.array(text).min(1)]).optional(),
+    name: textSchema.optional(),
+    type: textSchema.optional(),
+    detectedType: z.union([textSchema, z.array(textSchema).min(1)]).optional(),
     countOver: z.number().int().nonnegative().optional(),
   }),
   test: (operand, definitions) => {
@@ -152,7 +152,7 @@ export const attachment: ConditionDefinition<AttachmentOperand> = {
       .join(', '),
   // Invalid regular expressions in `name` and `type` are not errors, because older versions accepted them.
   problems: ({ name = '', type = '', detectedType = [] }, { lists }) => [
-    ...operandProblems([name, type], 'part', lists),
+    ...operandProblems([name, type], 'substring', lists),
     ...operandProblems(detectedType, 'text', lists),
   ],
   warnings: ({ name = '', type = '', detectedType = [] }, { lists }) => [

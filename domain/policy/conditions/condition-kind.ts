@@ -53,7 +53,7 @@ export interface ConditionDefinition<Operand> {
   readonly begin: Operand;
 }
 
-export const text = z.string().min(1).max(1000);
+export const textSchema = z.string().min(1).max(1000);
 
 interface BooleanSpec {
   readonly since: number;

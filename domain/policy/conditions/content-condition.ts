@@ -3,11 +3,11 @@
 import { hash } from 'node:crypto';
 import { z } from 'zod';
 import { COUNT_MAX, type ContentQuery, DETECTORS } from '../content/content-query.ts';
-import type { Place, PlacedQuery } from '../content/inspection.ts';
+import type { Place, ScopedQuery } from '../content/inspection.ts';
 import { findingReasons, totalCount } from '../content-facts.ts';
 import type { RecipientFacts } from '../facts.ts';
 import { formatReason, type Reason, reason, reasonList } from '../reasons.ts';
-import { type ConditionDefinition, type PartialMatch, text } from './condition-kind.ts';
+import { type ConditionDefinition, type PartialMatch, textSchema } from './condition-kind.ts';
 import { contentQueryProblems, resolveContentQuery } from './raw-content-query.ts';
 import type { Definitions } from './rule-set-definitions.ts';
 
@@ -17,8 +17,8 @@ const WORDS_MAX = 5000; // More belong in a named list.
 const PATTERNS_MAX = 50; // Each takes a pass over the text.
 
 const schema = z.strictObject({
-  words: z.array(text).max(WORDS_MAX).optional(),
-  patterns: z.array(text).max(PATTERNS_MAX).optional(),
+  words: z.array(textSchema).max(WORDS_MAX).optional(),
+  patterns: z.array(textSchema).max(PATTERNS_MAX).optional(),
   detectors: z.array(z.enum(DETECTORS)).max(DETECTORS.length).optional(),
   /** Distinct values, summed over words, patterns and detectors. Default: 1. */
   atLeast: z.number().int().min(1).max(COUNT_MAX).optional(),
@@ -31,7 +31,7 @@ const schema = z.strictObject({
 type Operand = z.infer<typeof schema>;
 
 /** What to look for, and where. */
-export interface ContentSearch extends PlacedQuery {
+export interface ContentSearch extends ScopedQuery {
   /** Equal for equal searches in any rule set, so that a draft can use what was recorded for another rule. */
   readonly key: string;
 }

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { attributeName } from '#domain/users/attribute-names.ts';
 import { type MailFacts, type RecipientFacts, UNLISTED, type UserFacts } from '../facts.ts';
 import { reason } from '../reasons.ts';
-import { type ConditionDefinition, text } from './condition-kind.ts';
+import { type ConditionDefinition, textSchema } from './condition-kind.ts';
 import { compileOperand, type NamedLists, operandProblems } from './named-lists.ts';
 
 const PARTIES = ['sender', 'recipient'] as const;
@@ -23,7 +23,7 @@ interface GroupOperand {
   is: string | string[];
 }
 
-const patterns = z.union([text, z.array(text).min(1)]);
+const patterns = z.union([textSchema, z.array(textSchema).min(1)]);
 
 export const getUserFacts = (party: Party, mail: MailFacts, recipient: RecipientFacts): UserFacts =>
   (party === 'sender' ? (recipient.senderPerson ?? mail.senderPerson) : recipient.person) ?? UNLISTED;
@@ -51,7 +51,7 @@ const unmatchedPatterns = (
 
 const attribute: ConditionDefinition<AttributeOperand> = {
   since: 2,
-  schema: z.strictObject({ of: z.enum(PARTIES), name: text, matches: patterns }),
+  schema: z.strictObject({ of: z.enum(PARTIES), name: textSchema, matches: patterns }),
   test: ({ of, name, matches }, { lists }) => {
     const test = compileOperand(matches, 'text', lists);
     return (mail, recipient) =>

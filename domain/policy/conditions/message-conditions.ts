@@ -9,7 +9,7 @@ import { KEY_COMMAND_NAMES } from '../commands/key-commands.ts';
 import { AUTH_RESULTS, type AuthResult, type CheckResults } from '../mail-authentication.ts';
 import { reason } from '../reasons.ts';
 import { attachment } from './attachment-condition.ts';
-import { booleanCondition, type ConditionDefinition, choiceCondition, text } from './condition-kind.ts';
+import { booleanCondition, type ConditionDefinition, choiceCondition, textSchema } from './condition-kind.ts';
 import { content } from './content-condition.ts';
 import { compileOperand, operandProblems, quoteWarnings, splitPatterns } from './named-lists.ts';
 import { time } from './time-condition.ts';
@@ -37,7 +37,7 @@ export const AUTHENTICATION_CONDITIONS = {
 
 const listener: ConditionDefinition<string> = {
   since: 1,
-  schema: text,
+  schema: textSchema,
   test: (operand) => (mail) => mail.listener === operand,
   describeValue: (mail) => mail.listener,
   field: { type: 'text' },
@@ -46,7 +46,7 @@ const listener: ConditionDefinition<string> = {
 
 const submittedBy: ConditionDefinition<string> = {
   since: 2,
-  schema: text,
+  schema: textSchema,
   test: (operand) => {
     const matches = compilePatterns(operand, 'text');
     return ({ submittedBy: device }) => device !== undefined && matches(device);
@@ -59,7 +59,7 @@ const submittedBy: ConditionDefinition<string> = {
 /** Matches Microsoft 365 sensitivity labels by name or GUID. */
 const label: ConditionDefinition<string | string[]> = {
   since: 2,
-  schema: z.union([text, z.array(text).min(1)]),
+  schema: z.union([textSchema, z.array(textSchema).min(1)]),
   test: (operand, { lists }) => {
     const matches = compileOperand(operand, 'text', lists);
     return ({ labels }) => labels.some(({ guid, name }) => matches(guid) || (name !== '' && matches(name)));
@@ -75,23 +75,23 @@ const MEGABYTE = 1024 * 1024;
 
 const subjectContains: ConditionDefinition<string> = {
   since: 1,
-  schema: text,
+  schema: textSchema,
   // For compatibility, `*` is a literal character here. In a list it is a wildcard.
   test: (operand, { lists }) => {
-    const [name] = splitPatterns(operand, 'part', lists).names;
-    const matches = name === undefined ? compileSubstring(operand) : lists.matcher(name, 'part');
+    const [name] = splitPatterns(operand, 'substring', lists).names;
+    const matches = name === undefined ? compileSubstring(operand) : lists.matcher(name, 'substring');
     return (mail) => matches(mail.subject);
   },
   describeValue: ({ subject }) => subject,
-  problems: (operand, { lists }) => operandProblems(operand, 'part', lists),
-  warnings: (operand, { lists }) => quoteWarnings(operand, 'part', lists),
+  problems: (operand, { lists }) => operandProblems(operand, 'substring', lists),
+  warnings: (operand, { lists }) => quoteWarnings(operand, 'substring', lists),
   field: { type: 'text' },
   begin: 'confidential',
 };
 
 const command: ConditionDefinition<string> = {
   since: 1,
-  schema: text,
+  schema: textSchema,
   test: (operand) => (mail) => mail.commands.has(operand),
   describeValue: ({ commands }) => [...commands].join(', '),
   problems: (operand, { commands }) =>
@@ -111,7 +111,7 @@ const sizeOver: ConditionDefinition<number> = {
 
 const header: ConditionDefinition<{ name: string; matches?: string | undefined }> = {
   since: 1,
-  schema: z.strictObject({ name: text, matches: text.optional() }),
+  schema: z.strictObject({ name: textSchema, matches: textSchema.optional() }),
   test: ({ name, matches }, { lists }) => {
     const test = matches === undefined ? () => true : compileOperand(matches, 'text', lists);
     return (mail) => mail.header(name).some((value) => test(value));

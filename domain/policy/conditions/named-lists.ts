@@ -24,7 +24,7 @@ export const listsSchema = z.record(
 type ListDefinitions = z.infer<typeof listsSchema>;
 
 /** How a condition compares values: as addresses, as whole texts or as substrings. */
-export type Comparison = 'address' | 'text' | 'part';
+export type Comparison = 'address' | 'text' | 'substring';
 
 export interface NamedLists {
   readonly entries: ListDefinitions;
@@ -61,7 +61,7 @@ const listEntries = (definitions: ListDefinitions, name: string): readonly strin
   Object.hasOwn(definitions, name) ? definitions[name]! : [];
 
 function compileEntries(entries: readonly string[], comparison: Comparison): Matcher {
-  return comparison === 'part' ? compileSubstrings(entries) : compilePatterns(entries, comparison);
+  return comparison === 'substring' ? compileSubstrings(entries) : compilePatterns(entries, comparison);
 }
 
 interface SplitPatterns {
@@ -131,7 +131,7 @@ export function operandProblems(
   const unknown = names.filter((name) => !Object.hasOwn(lists.entries, name));
   return [
     ...unknown.map((name) => reason('problem.unknownList', { name })),
-    ...(comparison === 'part' ? [] : regExpProblems(inline)),
+    ...(comparison === 'substring' ? [] : regExpProblems(inline)),
   ];
 }
 
@@ -151,7 +151,11 @@ const QUOTED = /^\s*(?:"[^"]+"|'[^']+'|[“„”][^“”]+[“”]|[‘‚’]
  * Users add quotation marks out of search engine habit, and word processors make them curly, which YAML treats as part
  * of the text.
  */
-export function quoteWarnings(operand: string, comparison: 'text' | 'part', lists: NamedLists): string[] {
+export function quoteWarnings(
+  operand: string,
+  comparison: 'text' | 'substring',
+  lists: NamedLists,
+): string[] {
   const { names, inline } = splitPatterns(operand, comparison, lists);
   return [...inline, ...names.flatMap((name) => listEntries(lists.entries, name))]
     .filter((text) => QUOTED.test(text))

@@ -15,7 +15,7 @@ export const UNREADABLE_CAUSES = [
 ] as const;
 export type UnreadableCause = (typeof UNREADABLE_CAUSES)[number];
 
-export interface PlacedQuery {
+export interface ScopedQuery {
   readonly query: ContentQuery;
   readonly in: readonly Place[];
 }

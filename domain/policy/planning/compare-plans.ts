@@ -10,7 +10,7 @@ import type { Copy, Protection, RecipientPlan } from './plan.ts';
  * True if `plan` delivers the same copies as `other` with at least the same protection, or if it delivers nothing and
  * loses nothing (bounce or quarantine).
  */
-export function protectsAsWell(plan: RecipientPlan, other: RecipientPlan): boolean {
+export function isAtLeastAsProtective(plan: RecipientPlan, other: RecipientPlan): boolean {
   if (!coversSideEffects(plan.asks, other.asks) || other.end.kind === 'deleted') return false;
   if (plan.end.kind === 'back-to-sender' || plan.end.kind === 'hold') return plan.copies.length === 0;
   return (
@@ -26,14 +26,14 @@ function isCopyAsProtected(copy: Copy, other: Copy): boolean {
     serialiseFacts(fields);
   return (
     serialiseOtherFields(copy) === serialiseOtherFields(other) &&
-    isProtectedAsWell(copy.protection, other.protection)
+    isAtLeastAsStrong(copy.protection, other.protection)
   );
 }
 
 const signInWeakness = (methods: readonly SignInMethod[] = []): number =>
   SIGN_IN_METHODS.indexOf(weakestSignIn(methods));
 
-function isProtectedAsWell(protection: Protection, other: Protection): boolean {
+function isAtLeastAsStrong(protection: Protection, other: Protection): boolean {
   if (protection.stripping === 'all') return true;
   if (other.stripping === 'all')
     return protection.encrypt !== null && protection.encrypt !== 'tls' && protection.headers === 'hidden';

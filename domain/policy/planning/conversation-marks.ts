@@ -5,7 +5,7 @@ import type { CompiledRuleSet } from '../rules/compile.ts';
 import type { RecipientPlan } from './plan.ts';
 
 /** These bits are stored. A conversation only ever gains marks. */
-export const MARK = {
+export const CONVERSATION_MARK = {
   /** A message came from the contact page or an upload link. */
   visitor: 1,
   /** A message was written in the reply portal or in webmail. */
@@ -16,20 +16,20 @@ export const MARK = {
   subjectHidden: 8,
 } as const;
 
-/** A union of `MARK` bits; 0 if the conversation is not protected. */
-export type Marks = number;
+/** A union of `CONVERSATION_MARK` bits; 0 if the conversation is not protected. */
+export type ConversationFlags = number;
 
 export const visitorMessageId = (id: string, domain: string): string => `<${id}.secure-contact@${domain}>`;
 
 /** An emailed code opens a reply to a visitor. Anyone can forge that mark, so this applies only if there is no other. */
 export function conversationFacts(
-  marks: Marks,
+  marks: ConversationFlags,
 ): Pick<MailFacts, 'isVisitorReply' | 'conversation' | 'wasSubjectHidden'> {
   if (marks === 0) return {};
-  if (marks === MARK.visitor) return { isVisitorReply: true };
+  if (marks === CONVERSATION_MARK.visitor) return { isVisitorReply: true };
   return {
-    conversation: marks & (MARK.visitor | MARK.portal) ? 'portal' : 'encrypted',
-    ...(marks & MARK.subjectHidden ? { wasSubjectHidden: true } : {}),
+    conversation: marks & (CONVERSATION_MARK.visitor | CONVERSATION_MARK.portal) ? 'portal' : 'encrypted',
+    ...(marks & CONVERSATION_MARK.subjectHidden ? { wasSubjectHidden: true } : {}),
   };
 }
 

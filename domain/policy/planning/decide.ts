@@ -63,16 +63,16 @@ export function decide(ruleSetFor: RuleSetLookup, view: DecisionView): Recipient
   ): RecipientPlan => {
     const planFor = (facts: RecipientFacts): RecipientPlan =>
       planWithConversation(ruleSet, mail, facts, overriddenRules, factsByAddress);
-    const planned = withContentFindings(planFor(recipient), ruleSet, recipient, planFor);
+    const basePlan = withContentFindings(planFor(recipient), ruleSet, recipient, planFor);
     const delegateView: DelegateView = {
       ruleSet,
-      mail: effectiveFacts(mail, planned),
+      mail: effectiveFacts(mail, basePlan),
       recipient,
       overriddenRules,
       factsByAddress,
     };
     const complete = planTlsFallback(
-      planDelegates(planKeys(planned, mail, recipient), delegateView),
+      planDelegates(planKeys(basePlan, mail, recipient), delegateView),
       mail,
       recipient,
     );
@@ -102,7 +102,7 @@ function withMonitors(plan: RecipientPlan, { ruleSet, mail, recipient }: Delegat
 }
 
 /** An external user's own copy of a portal reply is always a PDF, regardless of the rules (SpoolHeader.portalCopy). */
-function planPortalCopy(recipient: string, { book }: CompiledRuleSet): RecipientPlan {
+function planPortalCopy(recipient: string, { source }: CompiledRuleSet): RecipientPlan {
   const copy: Copy = {
     deliverTo: recipient,
     untouched: false,
@@ -113,7 +113,7 @@ function planPortalCopy(recipient: string, { book }: CompiledRuleSet): Recipient
     headerEdits: [],
   };
   const reasons = [reason('step.portalCopy')];
-  const scan = portalCopyScan(book.rules);
+  const scan = portalCopyScan(source.rules);
   const sideEffects = scan && {
     asks: { acknowledge: false, alertTo: [], makeKeys: [], hidesSubject: false, scan },
   };

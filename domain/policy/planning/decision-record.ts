@@ -44,7 +44,7 @@ export function decideAndRecord(
 export const serialiseDecision = (record: DecisionRecord): string =>
   serialiseFacts({ ...record, combinesRules: true });
 
-/** Function-valued facts throw `NotRecorded` for arguments that were not recorded. */
+/** Function-valued facts throw `NotRecordedError` for arguments that were not recorded. */
 export function parseDecision(text: string): DecisionRecord {
   const { combinesRules, ...record } = parseFacts(text) as DecisionRecord & { combinesRules?: true };
   const { view } = record;

@@ -19,7 +19,7 @@ export function planWithCommands(
   factsByAddress?: ReadonlyMap<string, RecipientFacts>,
 ): RecipientPlan {
   const plan = planUnderUncertainty(ruleSet, mail, recipient, overriddenRules, factsByAddress);
-  if (mail.commands.size === 0 || ruleSet.book.commandsMayUnprotect) return plan;
+  if (mail.commands.size === 0 || ruleSet.source.commandsMayUnprotect) return plan;
   if (!leavesUnencrypted(plan, mail, recipient)) return plan;
   const plainPlan = planUnderUncertainty(
     ruleSet,

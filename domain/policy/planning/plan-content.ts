@@ -37,7 +37,7 @@ export function withContentFindings(
   const searches = ruleSet.rules.flatMap((rule) => rule.searches);
   const content = Object.fromEntries(searches.map(({ key }) => [key, NOTHING_FOUND]));
   const isDecisive = visibleOutcome(plan) !== visibleOutcome(planFor({ ...recipient, content }));
-  const notifiesSender = isDecisive && ruleSet.book.contentNotices !== false;
+  const notifiesSender = isDecisive && ruleSet.source.contentNotices !== false;
   return {
     ...plan,
     content: { findings, isDecisive, notifiesSender },

@@ -7,7 +7,7 @@
 import type { MailFacts, RecipientFacts } from '../facts.ts';
 import { type Reason, reason } from '../reasons.ts';
 import type { CompiledRuleSet } from '../rules/compile.ts';
-import { protectsAsWell } from './compare-plans.ts';
+import { isAtLeastAsProtective } from './compare-plans.ts';
 import { contentEncryption, type RecipientPlan } from './plan.ts';
 import { planWithCommands } from './plan-commands.ts';
 import { planLevel } from './protection-order.ts';
@@ -25,7 +25,7 @@ export function planWithConversation(
   const plan = planWithInferredCommands(mail, planWith);
   if (!mail.conversation || (mail.conversation === 'encrypted' && !ruleSet.testsConversation)) return plan;
   const ordinary = planWithInferredCommands(withoutConversation(mail), planWith);
-  const command = ruleSet.book.conversationOverride;
+  const command = ruleSet.source.conversationOverride;
   const hasOverride = command !== undefined && mail.commands.has(command);
   if (hasOverride && mail.conversation === 'encrypted')
     return withReason(ordinary, reason('step.conversationOverridden', { command }));
@@ -46,7 +46,7 @@ function planWithInferredCommands(
 }
 
 const isAsStrict = (plan: RecipientPlan, other: RecipientPlan): boolean =>
-  planLevel(plan) > planLevel(other) || (plan.end.kind === 'delivered' && protectsAsWell(plan, other));
+  planLevel(plan) > planLevel(other) || (plan.end.kind === 'delivered' && isAtLeastAsProtective(plan, other));
 
 const withoutInferredCommands = ({ inferredCommands, ...mail }: MailFacts): MailFacts => ({
   ...mail,

@@ -8,7 +8,7 @@
 
 import type { FailedLookup, MailFacts, RecipientFacts } from '../facts.ts';
 import { joinReasons, reason, uniqueReasons } from '../reasons.ts';
-import { protectsAsWell } from './compare-plans.ts';
+import { isAtLeastAsProtective } from './compare-plans.ts';
 import { bounceOrQuarantine, type Copy, type RecipientPlan } from './plan.ts';
 import { planEffectKey } from './plan-uncertain.ts';
 
@@ -44,7 +44,7 @@ export function planFailedLookup(
 ): RecipientPlan {
   const [first] = failed;
   if (!first || planEffectKey(plan) === planEffectKey(withKeys)) return plan;
-  if (plan.end.kind === 'delivered' && protectsAsWell(plan, withKeys)) return plan;
+  if (plan.end.kind === 'delivered' && isAtLeastAsProtective(plan, withKeys)) return plan;
   const causes = uniqueReasons(failed.map(({ failure, why }) => reason(`step.${failure}`, { cause: why })));
   const waiting = { ...plan, awaitsLookup: joinReasons(causes), reasons: [...plan.reasons, ...causes] };
   const end = bounceOrQuarantine(mail, first.failure, '');

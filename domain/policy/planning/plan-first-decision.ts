@@ -120,7 +120,7 @@ function withoutQueuedCopies(plan: RecipientPlan, { served }: FirstDecision): Re
 
 /** Verified TLS is no substitute for encrypted content, even if the rule lists it. */
 function compileFirstRule(
-  { book }: CompiledRuleSet,
+  { source }: CompiledRuleSet,
   { rule, passes, encrypted }: FirstDecision,
 ): CompiledRuleSet {
   const excludesTls = encrypted.length > 0 && encrypted.every(({ encrypt }) => encrypt !== 'tls');
@@ -132,7 +132,7 @@ function compileFirstRule(
   };
   const restricted = passes.map((pass) => ({ ...pass, actions: pass.actions.map(restrict) }));
   return compileRuleSet({
-    ...book,
+    ...source,
     rules: [{ name: rule ?? '', when: { always: true }, passes: restricted }],
   });
 }
@@ -162,11 +162,14 @@ function meetsRequirements(
     );
     const isReplaced = isMain && matching.length === 0 && isDelivered(plan) && !served.includes(address);
     if (isReplaced && copies.length === 0) return false;
-    return (isReplaced ? copies : matching).every((copy) => protectsAsWell(copy, requirement));
+    return (isReplaced ? copies : matching).every((copy) => copyMeetsRequirement(copy, requirement));
   });
 }
 
-function protectsAsWell({ protection, linksFiles, filesSignIn }: Copy, requirement: EncryptedCopy): boolean {
+function copyMeetsRequirement(
+  { protection, linksFiles, filesSignIn }: Copy,
+  requirement: EncryptedCopy,
+): boolean {
   const addsSignIn = (methods: EncryptedCopy['signIn'] = []): boolean =>
     methods.some((method) => method !== 'password' && requirement.signIn?.includes(method) === false);
   if (requirement.isForFiles && linksFiles) return !addsSignIn(filesSignIn);

@@ -46,7 +46,7 @@ export function planScan(
   );
   if (!finding) return { ...plan, reasons };
   const { keysApart: _, awaitsLookup: __, content: ___, ...rest } = plan;
-  return { ...rest, copies: [], end: toPlanEnd(finding, mail), reasons };
+  return { ...rest, copies: [], end: toDisposition(finding, mail), reasons };
 }
 
 /** The most serious comes first. */
@@ -77,7 +77,10 @@ function scanFindings({ scanners, virus, unscannable, isSpam }: ScanResult, poli
   return findings;
 }
 
-function toPlanEnd({ failure, detail, action, override }: Finding, mail: MailFacts): RecipientPlan['end'] {
+function toDisposition(
+  { failure, detail, action, override }: Finding,
+  mail: MailFacts,
+): RecipientPlan['end'] {
   if (action === 'delete') return { kind: 'deleted' };
   const bounce = action === 'back-to-sender' ? bounceOrQuarantine(mail, failure, '') : null;
   if (bounce?.kind === 'back-to-sender') return bounce;

@@ -15,7 +15,7 @@ import { formatReason, type Reason, reason } from '../reasons.ts';
 import { serialiseFacts } from '../recorded-facts.ts';
 import { findCandidateRules, firstMatchDecides } from '../rules/candidate-rules.ts';
 import type { CompiledRule, CompiledRuleSet } from '../rules/compile.ts';
-import { protectsAsWell } from './compare-plans.ts';
+import { isAtLeastAsProtective } from './compare-plans.ts';
 import { planRecipient, type RecipientPlan, UNPROTECTED } from './plan.ts';
 
 /** Takes the same parameters as `planRecipient`. */
@@ -40,7 +40,7 @@ export function planUnderUncertainty(
     (party) => getUserFacts(party, mail, recipient).unknown ?? [],
   );
   const isCertain = !pendingLookup && undecidedSearches.length === 0 && !hasUnknownFiles(mail, recipient);
-  if (isCertain && !rules.some(({ combines }) => combines)) return planWithRules(ruleSet.rules);
+  if (isCertain && !rules.some(({ combinedRules }) => combinedRules)) return planWithRules(ruleSet.rules);
   const plans = rules.map((rule) => withCombination(planWithRules([{ ...rule, matches: () => true }]), rule));
   if (!hasDefiniteMatch) plans.push(planWithRules([]));
   const [first, ...rest] = plans;
@@ -70,7 +70,7 @@ export function planUnderUncertainty(
   const causeText = formatReason(cause);
   const inDoubt = { waitMs: pendingLookup.waitMs, why: causeText };
   const strictest = plans.find((plan) =>
-    plans.every((other) => plan === other || protectsAsWell(plan, other)),
+    plans.every((other) => plan === other || isAtLeastAsProtective(plan, other)),
   );
   if (strictest && !needsOperator && pendingLookup.otherwise === 'strictest')
     return { ...strictest, inDoubt, reasons: [...strictest.reasons, reason('step.strictest', params)] };
@@ -84,10 +84,10 @@ export function planUnderUncertainty(
   };
 }
 
-function withCombination(plan: RecipientPlan, { combines }: CompiledRule): RecipientPlan {
-  if (!combines) return plan;
+function withCombination(plan: RecipientPlan, { combinedRules }: CompiledRule): RecipientPlan {
+  if (!combinedRules) return plan;
   // After the first two steps, which give the direction and the rule.
-  const step = reason('step.combined', { rules: combines.map((name) => `'${name}'`) });
+  const step = reason('step.combined', { rules: combinedRules.map((name) => `'${name}'`) });
   return { ...plan, reasons: plan.reasons.toSpliced(2, 0, step) };
 }
 
@@ -133,7 +133,7 @@ function planAfterRelease(plans: readonly RecipientPlan[], rules: readonly Reaso
 function findStrictest(plans: readonly RecipientPlan[]): RecipientPlan | undefined {
   const strictestBy = (toRequirement: (plan: RecipientPlan) => RecipientPlan): RecipientPlan | undefined =>
     plans.find((plan) =>
-      plans.every((other) => plan === other || protectsAsWell(plan, toRequirement(other))),
+      plans.every((other) => plan === other || isAtLeastAsProtective(plan, toRequirement(other))),
     );
   return strictestBy((plan) => plan) ?? strictestBy(withoutClearSignatures);
 }

@@ -3,7 +3,7 @@
  * none is sent. Pure.
  */
 
-import { addressKey, domainOf } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
 import { type Action, type HeaderEdit, isRedirected, type Pass, toHeaderEdits } from '../actions.ts';
 import { isTypoCommand } from '../commands/subject-commands.ts';
@@ -15,7 +15,7 @@ import {
   type Method,
   type RecipientFacts,
   type SignMethod,
-  type SmsObstacle,
+  type SmsUnavailableReason,
   USER_UNKNOWN,
   type VerifiedTlsLevel,
 } from '../facts.ts';
@@ -190,7 +190,7 @@ export function planRecipient(
     return buildPlan(null, [], bounceOrQuarantine(mail, 'no-rule-matches', ''));
   }
   const name = chosen.rule.name;
-  if (chosen.combines) passes = chosen.rule.passes;
+  if (chosen.combinedRules) passes = chosen.rule.passes;
   reasons.push(reason('step.rule', { rule: name }));
   if (recipient.keySearch) reasons.push(reason('step.keyLookup', { results: recipient.keySearch }));
   sideEffects = collectSideEffects(chosen.rule, mail, recipient, reasons);
@@ -199,13 +199,13 @@ export function planRecipient(
     const byRule = applyMeetingSetting(
       configured,
       mail,
-      ruleSet.book.meetingRequests,
+      ruleSet.source.meetingRequests,
       ruleSet.testsConversation,
       reasons,
     );
     const pass = protectReply(byRule, mail, recipient, reasons);
     if (!isRedirected(pass)) {
-      const isConfidential = chosen.isConfidential !== null || chosen.combines !== undefined;
+      const isConfidential = chosen.isConfidential !== null || chosen.combinedRules !== undefined;
       const context = { ruleSet, mail, recipient, isConfidential, overriddenRules };
       const { pass: effectivePass, stripping } = handleAutomaticMessage(pass, context, reasons);
       const result = performPass(effectivePass, mail, recipient, reasons);
@@ -234,7 +234,7 @@ const withStripping = (copy: Copy, stripping: Stripping | undefined): Copy =>
 function withTypoFailure(
   end: RecipientPlan['end'],
   { when }: Rule,
-  { book: ruleSet }: CompiledRuleSet,
+  { source: ruleSet }: CompiledRuleSet,
   mail: MailFacts,
 ): RecipientPlan['end'] {
   if (end.kind !== 'back-to-sender' || end.failure !== 'no-rule-matches') return end;
@@ -301,7 +301,7 @@ function performPass(pass: Pass, mail: MailFacts, recipient: RecipientFacts, rea
     return { copy: { deliverTo, ...unchanged, ...(isJournal && { isJournal }), ...route() } };
   }
   const encryption = chooseEncryption(pass, mail, recipient, reasons);
-  if ('impossible' in encryption) return { end: endWithoutKey(encryption, mail) };
+  if ('failureAction' in encryption) return { end: missingKeyDisposition(encryption, mail) };
   const files = chooseAttachmentHandling(
     findAction('linkFiles'),
     encryption.method,
@@ -310,7 +310,7 @@ function performPass(pass: Pass, mail: MailFacts, recipient: RecipientFacts, rea
     deliverTo,
     reasons,
   );
-  if ('impossible' in files) return { end: endWithoutMailbox(files, mail) };
+  if ('failureAction' in files) return { end: missingMailboxDisposition(files, mail) };
   const sign = dropUntrustedSigning(findAction('sign'), encryption.method, mail, recipient, reasons);
   const signature = chooseSignature(sign, contentEncryption(encryption.method), mail, reasons);
   if ('end' in signature) return signature;
@@ -348,7 +348,7 @@ function performPass(pass: Pass, mail: MailFacts, recipient: RecipientFacts, rea
       },
       headerEdits,
       ...(expiresAfterDays && { expiresAfterDays }),
-      ...(files.areLinked && { linksFiles: true }),
+      ...(files.isLinked && { linksFiles: true }),
       ...(files.signIn && { filesSignIn: files.signIn }),
       ...(attachKeys && { keys: attachKeys.kinds }),
       ...route(),
@@ -357,8 +357,8 @@ function performPass(pass: Pass, mail: MailFacts, recipient: RecipientFacts, rea
 }
 
 /** The end of a message that only an SMS code would open. */
-function endWithoutSms(
-  obstacle: SmsObstacle,
+function missingSmsDisposition(
+  obstacle: SmsUnavailableReason,
   otherwise: 'back-to-sender' | 'hold',
   waitsFor: readonly Method[],
   mail: MailFacts,
@@ -370,12 +370,12 @@ function endWithoutSms(
     : bounceOrQuarantine(mail, failure, '');
 }
 
-function endWithoutMailbox(
-  { impossible, obstacle }: Extract<AttachmentChoice, { impossible: unknown }>,
+function missingMailboxDisposition(
+  { failureAction, smsObstacle }: Extract<AttachmentChoice, { failureAction: unknown }>,
   mail: MailFacts,
 ): RecipientPlan['end'] {
-  if (obstacle) return endWithoutSms(obstacle, impossible, ['webmail'], mail);
-  if (impossible === 'back-to-sender') return bounceOrQuarantine(mail, 'message-too-large', '');
+  if (smsObstacle) return missingSmsDisposition(smsObstacle, failureAction, ['webmail'], mail);
+  if (failureAction === 'back-to-sender') return bounceOrQuarantine(mail, 'message-too-large', '');
   return { kind: 'hold', reason: 'its files are too large, and cannot go by webmail' };
 }
 
@@ -384,15 +384,15 @@ type SignatureChoice = { method: SignMethod | null } & Pick<
   'timeStamp' | 'signAs' | 'signsNotification'
 >;
 
-function endWithoutKey(
-  { impossible, waitsFor, toClient, obstacle }: Extract<EncryptionChoice, { impossible: unknown }>,
+function missingKeyDisposition(
+  { failureAction, waitsFor, toClient, smsObstacle }: Extract<EncryptionChoice, { failureAction: unknown }>,
   mail: MailFacts,
 ): RecipientPlan['end'] {
-  if (obstacle) return endWithoutSms(obstacle, impossible, waitsFor, mail);
+  if (smsObstacle) return missingSmsDisposition(smsObstacle, failureAction, waitsFor, mail);
   const missing = 'recipient-key-missing';
   const end = bounceOrQuarantine(mail, missing, '');
-  if (impossible === 'back-to-sender' && end.kind !== 'hold') return end;
-  const quarantineReason = impossible === 'back-to-sender' && end.kind === 'hold' ? end.reason : missing;
+  if (failureAction === 'back-to-sender' && end.kind !== 'hold') return end;
+  const quarantineReason = failureAction === 'back-to-sender' && end.kind === 'hold' ? end.reason : missing;
   return {
     kind: 'hold',
     reason: toClient ? quarantineReason.replace(missing, CLIENT_KEY_MISSING) : quarantineReason,
@@ -471,7 +471,7 @@ function chooseSignature(
 
 /** Names both candidates, because the author's keys are not looked up until they are needed. */
 function signerNames(author: string, signAs: DomainSigningMode | undefined): string {
-  const domain = domainOf(author);
+  const domain = getDomain(author);
   if (signAs === undefined) return author;
   return signAs === 'domain' ? domain : `${author} / ${domain}`;
 }

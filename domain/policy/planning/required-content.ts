@@ -43,7 +43,7 @@ const missingSearches: SearchFinder = (ruleSet, mail, recipient, overriddenRules
     // A command that would remove protection is ignored (plan-commands.ts).
     const mayIgnoreCommands =
       mail.commands.size > 0 &&
-      !ruleSet.book.commandsMayUnprotect &&
+      !ruleSet.source.commandsMayUnprotect &&
       (searches.length > 0 ||
         leavesUnencrypted(planUnderUncertainty(ruleSet, mail, facts, overriddenRules), mail, facts));
     return mayIgnoreCommands ? [...new Set([...searches, ...searchesFor(omitCommands(mail))])] : searches;

@@ -64,7 +64,7 @@ const hasUnknownFacts = (ruleSet: CompiledRuleSet, mail: MailFacts, recipient: R
   ruleSet.testsContent ||
   Boolean((recipient.senderPerson ?? mail.senderPerson)?.unknown ?? recipient.person?.unknown) ||
   hasUnknownFiles(mail, recipient) ||
-  needsDecryptedTypes(ruleSet.book, mail, recipient);
+  needsDecryptedTypes(ruleSet.source, mail, recipient);
 
 export function findCandidateRules(
   ruleSet: CompiledRuleSet,
@@ -154,7 +154,7 @@ const evaluatorCache = new WeakMap<CompiledRule, Evaluator>();
 /** Each list is compiled once, however many rules refer to it. */
 const definitionsByRuleSet = new WeakMap<RuleSet, Definitions>();
 
-function getEvaluator({ book: ruleSet }: CompiledRuleSet, rule: CompiledRule): Evaluator {
+function getEvaluator({ source: ruleSet }: CompiledRuleSet, rule: CompiledRule): Evaluator {
   const cached = evaluatorCache.get(rule);
   if (cached) return cached;
   const definitions = definitionsByRuleSet.get(ruleSet) ?? compileDefinitions(ruleSet);

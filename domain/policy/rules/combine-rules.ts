@@ -7,10 +7,10 @@ import { isExceptionTo } from '../conditions/rule-overlap.ts';
 import type { CompiledRule } from './compile.ts';
 import type { Rule } from './rule.ts';
 import {
-  actionsNamed,
   deliversToRecipient,
-  endsMessage,
+  findActions,
   isRecipientPass,
+  isTerminalPass,
   recipientAction,
 } from './rule-actions.ts';
 import { stricterEncrypt, stricterScan, usesSignIn, withStricterSignIn } from './stricter-actions.ts';
@@ -26,7 +26,7 @@ export function combineRules(requested: CompiledRule, later: CompiledRule): Comp
 }
 
 function combine(requested: CompiledRule, later: CompiledRule): CompiledRule {
-  const combines = [...(requested.combines ?? [requested.rule.name]), later.rule.name];
+  const combinedRules = [...(requested.combinedRules ?? [requested.rule.name]), later.rule.name];
   // One command must not cancel another, as in `{sign} {secure}`.
   if (
     !recipientAction(requested.rule, 'encrypt') &&
@@ -34,7 +34,7 @@ function combine(requested: CompiledRule, later: CompiledRule): CompiledRule {
     recipientAction(later.rule, 'encrypt')
   ) {
     const rule = { ...later.rule, passes: withChecks(later.rule.passes, [requested.rule]) };
-    return { ...later, rule, combines };
+    return { ...later, rule, combinedRules };
   }
   const isBinding = !isExceptionTo(requested.rule.when, later.rule.when);
   const passes = withChecks(combinedPasses(requested.rule, later.rule, isBinding), [
@@ -44,7 +44,7 @@ function combine(requested: CompiledRule, later: CompiledRule): CompiledRule {
   if (isDeepEqual(passes, requested.rule.passes)) return requested;
   // Notices, alerts and the release from quarantine refer to the more specific rule.
   const primary = isBinding && recipientAction(requested.rule, 'encrypt') ? later : requested;
-  return { ...primary, rule: { ...primary.rule, passes }, combines };
+  return { ...primary, rule: { ...primary.rule, passes }, combinedRules };
 }
 
 const isDeepEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
@@ -62,11 +62,11 @@ function combinedPasses(requested: Rule, later: Rule, isBinding: boolean): Pass[
       ...(isBinding ? missingActions(actions, later) : []),
     ]);
   if (!isBinding) return requested.passes;
-  if (later.passes.some(endsMessage)) return later.passes.filter(endsMessage);
+  if (later.passes.some(isTerminalPass)) return later.passes.filter(isTerminalPass);
   // The later rule diverts the message. It goes there with the encryption that was asked for.
   const to = [
     ...later.passes.flatMap(({ deliverTo }) => deliverTo ?? []),
-    ...actionsNamed(later.passes, 'forward').flatMap((action) => action.to),
+    ...findActions(later.passes, 'forward').flatMap((action) => action.to),
   ];
   return changeOwnPasses((actions) => [
     ...actions.filter((action) => action.do !== 'forward'),
@@ -100,11 +100,11 @@ function missingActions(actions: readonly Action[], later: Rule): Action[] {
 /** Adds the virus scans and alerts of `rules`. They apply to the whole message, whichever pass has them. */
 function withChecks(passes: readonly Pass[], rules: readonly Rule[]): Pass[] {
   const allPasses = rules.flatMap((rule) => rule.passes);
-  const scans = actionsNamed(allPasses, 'scan');
-  const alerted = actionsNamed(passes, 'alert').flatMap(({ to }) => to);
+  const scans = findActions(allPasses, 'scan');
+  const alerted = findActions(passes, 'alert').flatMap(({ to }) => to);
   const added = [
-    ...(actionsNamed(passes, 'scan').length === 0 ? scans.slice(0, 1) : []),
-    ...actionsNamed(allPasses, 'alert').filter(({ to }) => !to.every((address) => alerted.includes(address))),
+    ...(findActions(passes, 'scan').length === 0 ? scans.slice(0, 1) : []),
+    ...findActions(allPasses, 'alert').filter(({ to }) => !to.every((address) => alerted.includes(address))),
   ];
   return passes.map((pass, index) => ({
     ...pass,

@@ -23,12 +23,12 @@ export interface CompiledRule {
   /** The tests by which a message asks for this rule's protection (protection-requests.ts). */
   readonly requests: readonly Test[];
   /** For a combination of rules (combine-rules.ts), their names. */
-  readonly combines?: readonly string[];
+  readonly combinedRules?: readonly string[];
 }
 
 export interface CompiledRuleSet {
   /** The source rule set. */
-  readonly book: RuleSet;
+  readonly source: RuleSet;
   /** The enabled rules, except those in monitor mode. */
   readonly rules: readonly CompiledRule[];
   readonly monitors: readonly CompiledRule[];
@@ -63,7 +63,7 @@ export function compileRuleSet(source: RuleSet): CompiledRuleSet {
     definitions.lists,
   );
   return {
-    book: source,
+    source,
     rules,
     monitors,
     testsRequests: rules.some(({ requests }) => requests.length > 0),

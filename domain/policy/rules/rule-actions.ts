@@ -2,22 +2,22 @@
 import { type Action, isRedirected, type Pass, TERMINAL_ACTIONS } from '../actions.ts';
 import type { Rule } from './rule.ts';
 
-export type ActionNamed<Name extends Action['do']> = Extract<Action, { do: Name }>;
+export type ActionByName<Name extends Action['do']> = Extract<Action, { do: Name }>;
 
-export const actionsNamed = <Name extends Action['do']>(
+export const findActions = <Name extends Action['do']>(
   passes: readonly Pass[],
   name: Name,
-): ActionNamed<Name>[] =>
+): ActionByName<Name>[] =>
   passes.flatMap(({ actions }) =>
-    actions.filter((action): action is ActionNamed<Name> => action.do === name),
+    actions.filter((action): action is ActionByName<Name> => action.do === name),
   );
 
-export const endsMessage = ({ actions }: Pass): boolean =>
+export const isTerminalPass = ({ actions }: Pass): boolean =>
   actions.some((action) => TERMINAL_ACTIONS.includes(action.do));
 
 /** Whether the pass makes a copy for the envelope recipient. */
 export const isRecipientPass = (pass: Pass): boolean =>
-  pass.deliverTo === undefined && !isRedirected(pass) && !endsMessage(pass);
+  pass.deliverTo === undefined && !isRedirected(pass) && !isTerminalPass(pass);
 
 export const deliversToRecipient = ({ passes }: Rule): boolean => passes.some(isRecipientPass);
 
@@ -25,4 +25,4 @@ export const deliversToRecipient = ({ passes }: Rule): boolean => passes.some(is
 export const recipientAction = <Name extends Action['do']>(
   { passes }: Rule,
   name: Name,
-): ActionNamed<Name> | undefined => actionsNamed(passes.filter(isRecipientPass), name)[0];
+): ActionByName<Name> | undefined => findActions(passes.filter(isRecipientPass), name)[0];

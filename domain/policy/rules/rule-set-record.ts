@@ -58,10 +58,10 @@ export const RULE_SET_SCHEMA = Math.max(
 export type RuleSetCommand = Timed<
   | { type: 'SaveRuleSetDraft'; book: RuleSet }
   | { type: 'DiscardRuleSetDraft' }
-  /** `seen` is the save time of the draft that the caller reviewed. */
-  | { type: 'PublishRuleSetDraft'; seen?: Instant | undefined }
+  /** `expectedSavedAt` is the save time of the draft that the caller reviewed. */
+  | { type: 'PublishRuleSetDraft'; expectedSavedAt?: Instant | undefined }
   /** A null `from` cancels the schedule. */
-  | { type: 'ScheduleRuleSetDraft'; seen?: Instant | undefined; from: Instant | null }
+  | { type: 'ScheduleRuleSetDraft'; expectedSavedAt?: Instant | undefined; from: Instant | null }
   | { type: 'PublishRuleSetWhenDue' }
   /** Republishes the previous rule set. Any draft is kept. */
   | { type: 'UndoRuleSet' }
@@ -81,7 +81,7 @@ export interface RuleSetRecord {
   readonly published: { readonly book: RuleSet; readonly at: Instant } | null;
   readonly draft: { readonly book: RuleSet; readonly at: Instant; readonly from?: Instant | null } | null;
   /** The previously published rule set, if any. */
-  readonly before?: RuleSet | undefined;
+  readonly previous?: RuleSet | undefined;
 }
 
 /** The rule set keys of schema version 1. */
@@ -159,7 +159,8 @@ export const ruleSetDecider: Decider<RuleSetCommand, RuleSetEvent, RuleSetRecord
     const { draft } = record;
     const { at } = command;
     const from = draft?.from ?? null;
-    if (draft && 'seen' in command && (command.seen ?? draft.at) !== draft.at) return refuse('draft-changed');
+    if (draft && 'expectedSavedAt' in command && (command.expectedSavedAt ?? draft.at) !== draft.at)
+      return refuse('draft-changed');
     switch (command.type) {
       case 'SaveRuleSetDraft': {
         if (from !== null) return refuse('draft-is-scheduled');
@@ -182,12 +183,12 @@ export const ruleSetDecider: Decider<RuleSetCommand, RuleSetEvent, RuleSetRecord
           ? accept({ type: 'RuleBookPublished', book: draft.book, at })
           : accept();
       case 'UndoRuleSet': {
-        if (!record.before) return refuse('nothing-before');
+        if (!record.previous) return refuse('nothing-before');
         if (from !== null) return refuse('draft-is-scheduled');
         const draftEvents: RuleSetEvent[] = draft
           ? [{ type: 'RuleBookDraftSaved', book: draft.book, at }]
           : [];
-        return accept({ type: 'RuleBookPublished', book: record.before, at }, ...draftEvents);
+        return accept({ type: 'RuleBookPublished', book: record.previous, at }, ...draftEvents);
       }
     }
   },
@@ -201,7 +202,11 @@ export const ruleSetDecider: Decider<RuleSetCommand, RuleSetEvent, RuleSetRecord
       case 'RuleBookDraftScheduled':
         return { ...record, draft: record.draft && { ...record.draft, from: event.from } };
       case 'RuleBookPublished':
-        return { published: { book: event.book, at: event.at }, draft: null, before: record.published?.book };
+        return {
+          published: { book: event.book, at: event.at },
+          draft: null,
+          previous: record.published?.book,
+        };
     }
   },
 };

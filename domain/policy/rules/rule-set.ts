@@ -10,7 +10,7 @@ import { z } from 'zod';
 import { findPassOrderProblems, findPassProblems } from '../actions.ts';
 import { commandWarnings } from '../commands/key-commands.ts';
 import { conditionProblems, conditionWarnings } from '../conditions/condition.ts';
-import { text } from '../conditions/condition-kind.ts';
+import { textSchema } from '../conditions/condition-kind.ts';
 import { operandProblems } from '../conditions/named-lists.ts';
 import {
   compileDefinitions,
@@ -65,9 +65,9 @@ export const ruleSetSchema = z.strictObject({
   /** Tells internal senders when the content of their message caused its encryption or stopped it. Default: true. */
   contentNotices: z.boolean().optional(),
   /** Address patterns of partners who encrypt everything. Their encrypted messages start no protected conversation. */
-  conversationExceptions: z.array(text).optional(),
+  conversationExceptions: z.array(textSchema).optional(),
   /** The subject command with which a sender exempts one message from `protectedConversation`. Default: none. */
-  conversationOverride: text.optional(),
+  conversationOverride: textSchema.optional(),
   rules: z.array(ruleSchema).max(RULES_MAX),
 });
 

@@ -6,10 +6,10 @@
  */
 import { METHOD_STRENGTH, type Method } from '../facts.ts';
 import { DEFAULT_SIGN_IN, type SignInMethod } from '../sign-in-methods.ts';
-import type { ActionNamed } from './rule-actions.ts';
+import type { ActionByName } from './rule-actions.ts';
 
-type Encrypt = ActionNamed<'encrypt'>;
-type Scan = ActionNamed<'scan'>;
+type Encrypt = ActionByName<'encrypt'>;
+type Scan = ActionByName<'scan'>;
 type WithSignIn = Pick<Encrypt, 'signIn'>;
 
 export const usesSignIn = (methods: readonly Method[]): boolean =>

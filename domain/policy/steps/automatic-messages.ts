@@ -8,7 +8,7 @@ import { isSignMethod, type MailFacts, type RecipientFacts } from '../facts.ts';
 import { OVERRIDES } from '../overrides.ts';
 import { type Reason, reason } from '../reasons.ts';
 import type { CompiledRuleSet } from '../rules/compile.ts';
-import { type ActionNamed, isRecipientPass } from '../rules/rule-actions.ts';
+import { type ActionByName, isRecipientPass } from '../rules/rule-actions.ts';
 import { usesSignIn } from '../rules/stricter-actions.ts';
 import { chooseTls } from './verified-tls.ts';
 
@@ -48,7 +48,8 @@ export function handleAutomaticMessage(pass: Pass, context: Context, reasons: Re
   if (encrypt && isReleased && directMethods(pass, encrypt, recipient).length === 0) return strip('all');
 
   const kind = mail.automatic;
-  if (!ruleSet.book.stripAutomaticMessages || kind === undefined || kind === 'unrecognised') return { pass };
+  if (!ruleSet.source.stripAutomaticMessages || kind === undefined || kind === 'unrecognised')
+    return { pass };
   if (recipient.isOurs || recipient.exactProfile || !isRecipientPass(pass)) return { pass };
   if (kind !== 'absence' && kind !== 'reply') {
     if (!encrypt) return { pass: withoutActions(pass, ['sign']) };
@@ -65,7 +66,7 @@ export function handleAutomaticMessage(pass: Pass, context: Context, reasons: Re
 }
 
 /** The listed methods that can deliver the message itself. Calling this makes the decision depend on the recipient's keys. */
-const directMethods = (pass: Pass, { methods }: ActionNamed<'encrypt'>, recipient: RecipientFacts) =>
+const directMethods = (pass: Pass, { methods }: ActionByName<'encrypt'>, recipient: RecipientFacts) =>
   methods.filter((method) =>
     method === 'tls'
       ? 'level' in chooseTls(pass, recipient)
@@ -78,7 +79,7 @@ const withoutActions = (pass: Pass, names: readonly Action['do'][]): Pass => ({
 });
 
 /** With `conversationExceptions`, a decrypted message may have left no mark by which to recognise its reply. */
-function mayBeProtected(encrypt: ActionNamed<'encrypt'>, context: Context): boolean {
+function mayBeProtected(encrypt: ActionByName<'encrypt'>, context: Context): boolean {
   const { ruleSet, mail, recipient, isConfidential } = context;
   return (
     isConfidential ||
@@ -87,6 +88,6 @@ function mayBeProtected(encrypt: ActionNamed<'encrypt'>, context: Context): bool
     mail.isVisitorReply === true ||
     mail.commands.size > 0 ||
     [encrypt.headers, recipient.form?.headers].includes('hidden') ||
-    (ruleSet.book.conversationExceptions ?? []).length > 0
+    (ruleSet.source.conversationExceptions ?? []).length > 0
   );
 }

@@ -9,7 +9,7 @@ import {
   type MailFacts,
   type Method,
   type RecipientFacts,
-  type SmsObstacle,
+  type SmsUnavailableReason,
   type VerifiedTlsLevel,
 } from '../facts.ts';
 import { methodName, type Reason, reason } from '../reasons.ts';
@@ -42,11 +42,11 @@ export type EncryptionChoice =
       readonly signIn?: readonly SignInMethod[];
     }
   | {
-      readonly impossible: 'back-to-sender' | 'hold';
+      readonly failureAction: 'back-to-sender' | 'hold';
       readonly waitsFor: readonly Method[];
       readonly toClient: boolean;
       /** Set if webmail failed only for lack of a sign-in method. */
-      readonly obstacle?: SmsObstacle;
+      readonly smsObstacle?: SmsUnavailableReason;
     };
 
 export function chooseEncryption(
@@ -129,7 +129,7 @@ function chooseMethod(
 ): EncryptionChoice {
   const { exactProfile } = recipient;
   const reentersGateway = recipient.comesBack === true && !exactProfile;
-  let obstacle: SmsObstacle | undefined;
+  let smsObstacle: SmsUnavailableReason | undefined;
   for (const [i, method] of methods.entries()) {
     // PDF and webmail are for recipients without a gateway. This gateway decrypts the other methods for its own users.
     if (reentersGateway && !isSignMethod(method) && methods.length > 1) continue;
@@ -146,22 +146,24 @@ function chooseMethod(
       const steps = [encryptedWith(method)];
       const choice = isSignMethod(method) ? {} : chooseSignIn(signIn, recipient, steps);
       // A PDF always opens with its own password.
-      if (!('obstacle' in choice) || method === 'pdf') {
+      if (!('smsObstacle' in choice) || method === 'pdf') {
         reasons.push(...steps);
         if (isSignMethod(method)) return { method, toClient };
-        if ('obstacle' in choice) reasons.push(reason('step.noSms', { cause: smsCause(choice.obstacle) }));
+        if ('smsObstacle' in choice)
+          reasons.push(reason('step.noSms', { cause: smsCause(choice.smsObstacle) }));
         // A message that is waiting for a password can proceed with a key that arrives in the meantime.
         const preferred = awaitableMethods(methods.slice(0, i)).filter(
-          (candidate) => candidate !== 'webmail' || !obstacle,
+          (candidate) => candidate !== 'webmail' || !smsObstacle,
         );
         return { method, ...(preferred.length > 0 && { preferred }), ...('signIn' in choice && choice) };
       }
-      obstacle = choice.obstacle;
+      smsObstacle = choice.smsObstacle;
       reasons.push(
-        reason('step.methodUnavailable', { method: methodName(method), cause: smsCause(obstacle) }),
+        reason('step.methodUnavailable', { method: methodName(method), cause: smsCause(smsObstacle) }),
       );
       // An unknown fact never removes protection.
-      if (obstacle === 'directory-pending') return { impossible: 'hold', waitsFor: [], toClient, obstacle };
+      if (smsObstacle === 'directory-pending')
+        return { failureAction: 'hold', waitsFor: [], toClient, smsObstacle };
       continue;
     }
     const cause =
@@ -176,13 +178,13 @@ function chooseMethod(
   reasons.push(reason(`step.noEncryption.${otherwise}`));
   if (otherwise === 'clear' && exactProfile) {
     reasons.push(reason('step.profileRequiresEncryption', { profile: exactProfile }));
-    return { impossible: 'back-to-sender', waitsFor: awaitableMethods(methods), toClient };
+    return { failureAction: 'back-to-sender', waitsFor: awaitableMethods(methods), toClient };
   }
   if (otherwise === 'clear') return { method: null };
   return {
-    impossible: otherwise,
+    failureAction: otherwise,
     waitsFor: awaitableMethods(methods),
     toClient,
-    ...(obstacle && { obstacle }),
+    ...(smsObstacle && { smsObstacle }),
   };
 }

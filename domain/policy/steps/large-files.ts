@@ -1,7 +1,7 @@
 /** Decides whether a copy's attachments are moved to webmail and replaced with a link. Pure. */
 
 import type { Action } from '../actions.ts';
-import type { MailFacts, Method, RecipientFacts, SmsObstacle } from '../facts.ts';
+import type { MailFacts, Method, RecipientFacts, SmsUnavailableReason } from '../facts.ts';
 import { type Reason, reason } from '../reasons.ts';
 import type { SignInMethod } from '../sign-in-methods.ts';
 import { chooseSignIn, smsCause } from './sign-in.ts';
@@ -10,11 +10,11 @@ import { chooseSignIn, smsCause } from './sign-in.ts';
 const MEGABYTE = 1_000_000;
 
 export type AttachmentChoice =
-  | { readonly areLinked: boolean; readonly signIn?: readonly SignInMethod[] }
+  | { readonly isLinked: boolean; readonly signIn?: readonly SignInMethod[] }
   /** The rule's fallback if linking is not possible. */
-  | { readonly impossible: 'back-to-sender' | 'hold'; readonly obstacle?: SmsObstacle };
+  | { readonly failureAction: 'back-to-sender' | 'hold'; readonly smsObstacle?: SmsUnavailableReason };
 
-const KEEP_ATTACHED: AttachmentChoice = { areLinked: false };
+const KEEP_ATTACHED: AttachmentChoice = { isLinked: false };
 
 /** `deliverTo` is the address that receives the copy. */
 export function chooseAttachmentHandling(
@@ -37,17 +37,19 @@ export function chooseAttachmentHandling(
   if (recipient.possible.webmail) {
     const steps = [reason('step.filesLinked', { megabytes: action.above })];
     const choice = chooseSignIn(action.signIn, recipient, steps);
-    if (!('obstacle' in choice)) {
+    if (!('smsObstacle' in choice)) {
       reasons.push(...steps);
-      return { areLinked: true, ...choice };
+      return { isLinked: true, ...choice };
     }
-    reasons.push(reason('step.filesNotLinked', { cause: smsCause(choice.obstacle) }));
-    if (choice.obstacle === 'directory-pending') return { impossible: 'hold', ...choice };
-    return action.otherwise === 'in-the-mail' ? KEEP_ATTACHED : { impossible: action.otherwise, ...choice };
+    reasons.push(reason('step.filesNotLinked', { cause: smsCause(choice.smsObstacle) }));
+    if (choice.smsObstacle === 'directory-pending') return { failureAction: 'hold', ...choice };
+    return action.otherwise === 'in-the-mail'
+      ? KEEP_ATTACHED
+      : { failureAction: action.otherwise, ...choice };
   }
   const cause = recipient.impossibleBecause.webmail ?? reason('cause.noWebmailServer');
   reasons.push(reason('step.filesNotLinked', { cause }));
-  return action.otherwise === 'in-the-mail' ? KEEP_ATTACHED : { impossible: action.otherwise };
+  return action.otherwise === 'in-the-mail' ? KEEP_ATTACHED : { failureAction: action.otherwise };
 }
 
 function reasonToKeepAttached({ isSealed }: MailFacts, recipient: RecipientFacts, deliverTo: string): Reason {

@@ -1,6 +1,6 @@
 /** Reduces the sign-in methods of a rule to those that are possible for one recipient. Pure. */
 
-import type { RecipientFacts, SmsObstacle } from '../facts.ts';
+import type { RecipientFacts, SmsUnavailableReason } from '../facts.ts';
 import { type Reason, reason } from '../reasons.ts';
 import { DEFAULT_SIGN_IN, SIGN_IN_METHODS, type SignInMethod } from '../sign-in-methods.ts';
 
@@ -8,7 +8,7 @@ export type SignInChoice =
   /** Absent if only the password is allowed. */
   | { readonly signIn?: readonly SignInMethod[] }
   /** The rule allows nothing but SMS, which cannot be used. */
-  | { readonly obstacle: SmsObstacle };
+  | { readonly smsObstacle: SmsUnavailableReason };
 
 /** Adds its steps to `reasons`, unless no method is left. */
 export function chooseSignIn(
@@ -21,14 +21,14 @@ export function chooseSignIn(
     (method) => allowed.includes(method) && (method !== 'sms' || sms === 'possible'),
   );
   if (sms !== 'possible' && allowed.includes('sms')) {
-    if (signIn.length === 0) return { obstacle: sms };
+    if (signIn.length === 0) return { smsObstacle: sms };
     reasons.push(reason('step.noSms', { cause: smsCause(sms) }));
   }
   reasons.push(reason('step.signIn', { methods: signIn.map((method) => reason(`signIn.${method}`)) }));
   return signIn.join() === DEFAULT_SIGN_IN.join() ? {} : { signIn };
 }
 
-export const smsCause = (obstacle: SmsObstacle): Reason => reason(`cause.sms.${obstacle}`);
+export const smsCause = (obstacle: SmsUnavailableReason): Reason => reason(`cause.sms.${obstacle}`);
 
 interface PlannedCopy {
   readonly linksFiles?: true;

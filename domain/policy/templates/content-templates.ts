@@ -7,7 +7,7 @@ import type { Detector } from '../content/content-query.ts';
 import { isProtective } from '../rules/protection-downgrades.ts';
 import { appliesOnlyOnRequest } from '../rules/protection-requests.ts';
 import { isEnforced, type Rule } from '../rules/rule.ts';
-import { actionsNamed, recipientAction } from '../rules/rule-actions.ts';
+import { findActions, recipientAction } from '../rules/rule-actions.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
 import {
   FINANCE_DOCUMENTS,
@@ -123,7 +123,7 @@ export function withContentTemplate(
 
 /** Verified TLS cannot hide the subject from the recipient's provider, so a rule that allows it is not copied. */
 function defaultActions(outgoing: readonly Rule[]): Action[] {
-  const signs = actionsNamed(
+  const signs = findActions(
     outgoing.flatMap(({ passes }) => passes),
     'sign',
   );

@@ -5,7 +5,7 @@ import type { Action } from '../actions.ts';
 import { SECURE_WORDS } from '../commands/foreign-keywords.ts';
 import { SMS_WORD } from '../commands/subject-commands.ts';
 import type { Rule } from '../rules/rule.ts';
-import type { ActionNamed } from '../rules/rule-actions.ts';
+import type { ActionByName } from '../rules/rule-actions.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
 import { EMAIL_EXPECTED } from '../schema-problems.ts';
 import { CONTENT_TEMPLATES, withContentTemplate } from './content-templates.ts';
@@ -54,7 +54,7 @@ export const ruleChoicesSchema = z.strictObject({
 
 export type RuleChoices = z.infer<typeof ruleChoicesSchema>;
 
-type Encrypt = ActionNamed<'encrypt'>;
+type Encrypt = ActionByName<'encrypt'>;
 
 /** The names of the sender list and of its rule. */
 interface SenderNames {

@@ -1,6 +1,6 @@
 /** Finds and replaces email addresses and personal names in any text. */
 
-import { addressKey, canonicalDomain, domainOf } from '#domain/formats/address/address.ts';
+import { addressKey, canonicalDomain, getDomain } from '#domain/formats/address/address.ts';
 import { compileRegExp, isRegExp, regExpProblem } from '#domain/formats/patterns/regexp-pattern.ts';
 
 const LOCAL_CHARACTER = /[\p{L}\p{N}\p{M}\p{Cs}!#$%&'*+/=?^_`{|}~.-]/u;
@@ -13,7 +13,7 @@ const PREFIX_CHARS_MAX = 200;
 /** The form in which spellings of an address are compared: its `addressKey`, with the domain in A-labels. */
 export function mentionKey(address: string): string {
   if (!/[^\x00-\x7f]/.test(address)) return address.toLowerCase();
-  const domain = domainOf(address);
+  const domain = getDomain(address);
   return addressKey(address.slice(0, address.length - domain.length) + (canonicalDomain(domain) ?? domain));
 }
 
@@ -106,7 +106,7 @@ export function replaceInRegExp(text: string, address: string, replacement: stri
     return new RegExp(`(?<![\\p{L}\\p{N}._\\\\-])${source}(?![\\p{L}\\p{N}_-]|\\\\\\.)`, 'giu');
   };
   const getLocalPart = (mailbox: string): string => mailbox.slice(0, mailbox.lastIndexOf('@'));
-  if (!toEscapedPattern(domainOf(address)).test(text) || regExpProblem(text) !== null) return text;
+  if (!toEscapedPattern(getDomain(address)).test(text) || regExpProblem(text) !== null) return text;
   if (!compileRegExp(text)?.(address)) return text;
   return text.replace(toEscapedPattern(getLocalPart(address)), getLocalPart(replacement));
 }

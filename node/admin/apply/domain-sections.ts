@@ -25,12 +25,12 @@ export const organisationsSection: Section = {
   name: 'organisations',
   fetchCurrent: fetchOrganisationNames,
   async plan(input, context) {
-    const { api, planned } = context;
+    const { api, plannedState } = context;
     const names = validate(context, ['organisations'], z.array(z.string()), input);
     if (!names) return [];
     const steps: Step[] = [];
     for (const [index, name] of names.entries()) {
-      if (planned.organisations.has(name)) continue;
+      if (plannedState.organisations.has(name)) continue;
       const decision = organisationDecider.decide(
         { type: 'AddOrganisation', name, at: 0 },
         organisationDecider.initialState,
@@ -40,7 +40,7 @@ export const organisationsSection: Section = {
           ['organisations', index],
           `'${name}' is not a valid name: use up to 40 lower-case letters, digits and hyphens, and not 'all'`,
         );
-      planned.organisations.add(name);
+      plannedState.organisations.add(name);
       const run = (reason: string) => api.organisations.add.mutate({ name, reason });
       steps.push({ sign: '+', path: ['organisations', name], lines: [], run });
     }
@@ -50,7 +50,7 @@ export const organisationsSection: Section = {
       await fetchOrganisationNames(api),
       new Set(names),
     )) {
-      planned.organisations.delete(name);
+      plannedState.organisations.delete(name);
       const run = (reason: string) => api.organisations.remove.mutate({ name, reason });
       steps.push({ sign: '-', path: ['organisations', name], lines: [], run });
     }
@@ -59,7 +59,7 @@ export const organisationsSection: Section = {
 };
 
 export function checkOrganisationExists(context: PlanContext, name: string, path: Path): string | null {
-  if (context.planned.organisations.has(name)) return name;
+  if (context.plannedState.organisations.has(name)) return name;
   context.reportProblem(path, `there is no organisation ${name}: add it under organisations`);
   return null;
 }
@@ -107,7 +107,7 @@ export const domainsSection: Section = {
   name: 'domains',
   fetchCurrent: async (api) => Object.fromEntries(await fetchDomains(api)),
   async plan(input, context) {
-    const { api, planned } = context;
+    const { api, plannedState } = context;
     const existing = await fetchDomains(api);
     const parseName = (rawName: string, path: Path): string | null => {
       const domain = canonicalDomain(rawName);
@@ -123,7 +123,7 @@ export const domainsSection: Section = {
       const after = { ...current, ...desired };
       if (desired.organisation !== undefined)
         checkOrganisationExists(context, desired.organisation, [...path, 'organisation']);
-      planned.domains.set(domain, after.organisation ?? FIRST_ORGANISATION);
+      plannedState.domains.set(domain, after.organisation ?? FIRST_ORGANISATION);
       if (current && current.published === undefined && desired.published !== undefined) {
         context.warn([...path, 'published'], 'left unchanged: this gateway has no key server');
         delete after.published;
@@ -134,7 +134,7 @@ export const domainsSection: Section = {
       steps.push({ sign: current ? '~' : '+', path, lines, run });
     }
     for (const domain of namesToPrune(context, 'domains', existing.keys(), entries)) {
-      planned.domains.delete(domain);
+      plannedState.domains.delete(domain);
       const run = (reason: string) => api.people.removeDomain.mutate({ domain, reason });
       const lines = ['incoming mail for it is no longer accepted'];
       steps.push({ sign: '-', path: ['domains', domain], lines, run });

@@ -27,7 +27,7 @@ export const rolesSection: Section = {
   name: 'roles',
   fetchCurrent: async (api) => Object.fromEntries(await fetchRoles(api)),
   async plan(input, context) {
-    const { api, planned } = context;
+    const { api, plannedState } = context;
     const existing = await fetchRoles(api);
     const parseName = (rawName: string, path: Path): string | null => {
       if (isRole(rawName)) context.reportProblem(path, 'this is a built-in role, which cannot be changed');
@@ -36,14 +36,14 @@ export const rolesSection: Section = {
     const entries = parseEntries(context, 'roles', input, parseName, inputSchema('roles.set', 'permissions'));
     const steps: Step[] = [];
     for (const [name, { path, desired = [] }] of entries) {
-      planned.roles.add(name);
+      plannedState.roles.add(name);
       const permissions = sortUnique(desired);
       const lines = diff(existing.get(name) ?? [], permissions);
       const run = (reason: string) => api.roles.set.mutate({ name, permissions, reason });
       if (lines.length > 0) steps.push({ sign: existing.has(name) ? '~' : '+', path, lines, run });
     }
     for (const name of namesToPrune(context, 'roles', existing.keys(), entries)) {
-      planned.roles.delete(name);
+      plannedState.roles.delete(name);
       const run = (reason: string) => api.roles.remove.mutate({ name, reason });
       steps.push({ sign: '-', path: ['roles', name], lines: [], run });
     }
@@ -110,7 +110,7 @@ async function setOperator(
 function checkOperator(context: PlanContext, path: Path, after: Operator): void {
   if (after.organisation !== null)
     checkOrganisationExists(context, after.organisation, [...path, 'organisation']);
-  const knownRoles = [...ROLES, ...context.planned.roles];
+  const knownRoles = [...ROLES, ...context.plannedState.roles];
   for (const role of after.roles.filter((name) => !knownRoles.includes(name)))
     context.reportProblem([...path, 'roles'], `'${role}' is not one of ${knownRoles.join(', ')}`);
 }
@@ -119,7 +119,7 @@ export const operatorsSection: Section = {
   name: 'operators',
   fetchCurrent: async (api) => Object.fromEntries(await fetchOperators(api)),
   async plan(input, context) {
-    const { api, planned } = context;
+    const { api, plannedState } = context;
     const existing = await fetchOperators(api);
     const parseName = (rawName: string, path: Path) =>
       validate(context, path, inputSchema('operators.create', 'id'), rawName) ?? null;
@@ -137,7 +137,7 @@ export const operatorsSection: Section = {
         context.warn(path, 'stays disabled; write `enabled: true` to change that');
       checkOperator(context, path, after);
       plannedOperators.set(id, after);
-      planned.operators.set(id, { organisation: after.organisation, ownRoles: getCustomRoles(after) });
+      plannedState.operators.set(id, { organisation: after.organisation, ownRoles: getCustomRoles(after) });
       const lines = diff(current ?? {}, after);
       if (lines.length === 0) continue;
       const run = (reason: string) => setOperator(api, id, current, after, reason);

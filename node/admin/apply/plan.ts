@@ -61,7 +61,7 @@ export async function planFile(api: Api, file: string, prune: boolean): Promise<
   if ('problems' in yaml)
     return failedPlan(...yaml.problems.map(({ line, message }) => `${file}:${line}: ${message}`));
   const loss = findEncodingLoss(yaml.value);
-  if (loss !== null) return failedPlan(`${loss.place}: ${loss.problem}`);
+  if (loss !== null) return failedPlan(`${loss.location}: ${loss.problem}`);
   if (!isMapping(yaml.value))
     return failedPlan(
       `${file}:1: expected a mapping of sections; sealgate apply export writes a file to start from`,
@@ -77,7 +77,7 @@ export async function planFile(api: Api, file: string, prune: boolean): Promise<
     api,
     prune,
     folder: dirname(file),
-    planned: await fetchCurrentNames(api),
+    plannedState: await fetchCurrentNames(api),
     reportProblem: (path, message) => void problems.push(locate(path, message)),
     warn: (path, message) => void warnings.push(locate(path, message)),
   };
@@ -108,7 +108,7 @@ async function planSections(input: Mapping, context: PlanContext): Promise<Step[
 }
 
 function rejectIfInUse([section, name]: Path, context: PlanContext): void {
-  const { domains, operators } = context.planned;
+  const { domains, operators } = context.plannedState;
   const dependents = [
     ...[...domains].filter(([, organisation]) => section === 'organisations' && organisation === name),
     ...[...operators].filter(([, { organisation, ownRoles }]) =>
@@ -124,7 +124,7 @@ function rejectIfInUse([section, name]: Path, context: PlanContext): void {
     );
 }
 
-async function fetchCurrentNames(api: Api): Promise<PlanContext['planned']> {
+async function fetchCurrentNames(api: Api): Promise<PlanContext['plannedState']> {
   const organisations = await api.organisations.list.query();
   const operators = await api.operators.list.query();
   return {

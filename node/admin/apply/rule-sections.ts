@@ -34,7 +34,7 @@ const listOrganisations = (api: Api) => api.organisations.list.query();
 
 /** The warnings of `policy publish`, for the settings that the file's earlier sections will have made. */
 async function fetchConfigurationWarnings(
-  { api, planned }: PlanContext,
+  { api, plannedState }: PlanContext,
   ruleSet: RuleSet,
   organisation: string | undefined,
   isNew: boolean,
@@ -42,10 +42,10 @@ async function fetchConfigurationWarnings(
   const organisations = await listOrganisations(api);
   const hasOwnRules = (name: string): boolean =>
     organisations.some((other) => other.name === name && other.ownRules);
-  const domains = [...planned.domains]
+  const domains = [...plannedState.domains]
     .filter(([, owner]) => (organisation === undefined ? !hasOwnRules(owner) : owner === organisation))
     .map(([domain]) => domain);
-  const { webmailUrl, hasSmsProvider, pdf } = planned;
+  const { webmailUrl, hasSmsProvider, pdf } = plannedState;
   const findings = await api.policy.check.mutate({
     organisation: isNew ? undefined : organisation,
     book: ruleSet,

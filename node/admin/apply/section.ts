@@ -25,7 +25,7 @@ export interface PlanContext {
   /** The directory of the file; paths in the file are relative to it. */
   readonly folder: string;
   /** The state once the earlier sections are applied. */
-  readonly planned: {
+  readonly plannedState: {
     readonly organisations: Set<string>;
     /** Domain → organisation. */
     readonly domains: Map<string, string>;
@@ -136,7 +136,7 @@ export function rejectLostEntries(
 
 export function parseOwnDomain(context: PlanContext, rawName: string, path: Path): string | null {
   const domain = canonicalDomain(rawName);
-  if (domain !== null && context.planned.domains.has(domain)) return domain;
+  if (domain !== null && context.plannedState.domains.has(domain)) return domain;
   context.reportProblem(path, `${rawName} is not one of your mail domains: add it under domains`);
   return null;
 }

@@ -104,7 +104,7 @@ export const smsSection: Section = {
     const lines = settings ? diff(current, settings) : [];
     if (!settings || lines.length === 0) return [];
     const { provider } = settings;
-    context.planned.hasSmsProvider = Boolean(provider);
+    context.plannedState.hasSmsProvider = Boolean(provider);
     const decision = smsSetting.decide({ value: { settings, secret: '' }, at: 0 }, smsSetting.initialState);
     if (decision.kind === 'refused')
       context.reportProblem([...path, 'provider'], refusal(decision.refusal).message);

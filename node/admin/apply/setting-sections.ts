@@ -134,8 +134,8 @@ const domainKeyDiscovery = declaredSettingSection(discoverySetting, {
 
 const webmailPolicy = declaredSettingSection(webmailPolicySetting, {
   fetchCurrent: (api) => api.webmail.policy.query(),
-  check({ url }, { planned }) {
-    planned.webmailUrl = url;
+  check({ url }, { plannedState }) {
+    plannedState.webmailUrl = url;
   },
 });
 
@@ -143,8 +143,8 @@ const pdfPolicy = declaredSettingSection(pdfPolicySetting, {
   schema: pdfPolicySchema.transform(omitUnusedSettings),
   fetchCurrent: async (api) => (await api.pdf.policy.query()).policy,
   check(policy, context, path) {
-    context.planned.pdf = policy;
-    const hasWebmail = context.planned.webmailUrl !== null;
+    context.plannedState.pdf = policy;
+    const hasWebmail = context.plannedState.webmailUrl !== null;
     const command = { value: policy, hasWebmail, at: 0 };
     const decision = pdfPolicySetting.decide(command, pdfPolicySetting.initialState);
     if (decision.kind === 'refused') context.reportProblem(path, refusal(decision.refusal).message);
@@ -303,7 +303,7 @@ const trustOnFirstUse: Section = {
     for (const [domain, { path, desired }] of entries) {
       const before = current.get(domain) ?? (domain === EVERY_DOMAIN ? false : undefined);
       if (desired === undefined || desired === before) continue;
-      if (desired && context.planned.domains.has(domain))
+      if (desired && context.plannedState.domains.has(domain))
         context.reportProblem(path, `${domain} is one of your own mail domains`);
       const sign = before === undefined ? '+' : '~';
       steps.push({ sign, path, lines: diff(before, desired), run: setFirstUse(domain, desired) });

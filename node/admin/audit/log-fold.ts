@@ -2,7 +2,7 @@
  * Folds read models from the first event up to a point in time, and can then advance further. Yields to the event loop
  * between batches.
  *
- * Throws `MomentError` if the log does not reach that far, and `EventFormatError` if a newer version wrote the log.
+ * Throws `PointInTimeError` if the log does not reach that far, and `EventFormatError` if a newer version wrote the log.
  */
 
 import type { StoredEvent } from '#consensus/event-log.ts';
@@ -10,7 +10,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { SettingStreams } from '#projections/setting-streams.ts';
 import type { TextStore } from '#projections/text-store.ts';
-import { type Moment, MomentError } from './moment.ts';
+import { type PointInTime, PointInTimeError } from './point-in-time.ts';
 import { readUntil } from './read-until.ts';
 
 type ReadableLog = Pick<LedgerPort, 'read' | 'head'>;
@@ -33,13 +33,13 @@ export class LogFold {
   }
 
   /** `onEvent` is called for each event after it has been applied to the models. */
-  async advanceTo(moment: Moment, onEvent?: (event: StoredEvent) => void): Promise<void> {
+  async advanceTo(moment: PointInTime, onEvent?: (event: StoredEvent) => void): Promise<void> {
     const head = (await this.#ledger.head()).position;
     const limit = moment ?? { position: head };
     const end = 'position' in limit ? limit.position : head;
-    if (end > head) throw new MomentError(`the log ends at position ${head}`);
+    if (end > head) throw new PointInTimeError(`the log ends at position ${head}`);
     if (end < this.models.position)
-      throw new MomentError(`position ${end} is before ${this.models.position}`);
+      throw new PointInTimeError(`position ${end} is before ${this.models.position}`);
     for await (const event of readUntil(this.#ledger, { ...limit, from: this.models.position + 1n })) {
       this.models.apply(event);
       this.atMs = event.atMs;

@@ -1,7 +1,7 @@
 /**
  * The gateway's state at a past moment, and the changes between two moments, derived from the log alone.
  *
- * Throws `MomentError` if the log does not reach that far, and `EventFormatError` if a newer version wrote the log.
+ * Throws `PointInTimeError` if the log does not reach that far, and `EventFormatError` if a newer version wrote the log.
  */
 import { setImmediate } from 'node:timers/promises';
 import {
@@ -12,7 +12,7 @@ import {
   STATE_SECTIONS,
 } from '#projections/gateway-state.ts';
 import type { LogFold } from './log-fold.ts';
-import { type Moment, MomentError } from './moment.ts';
+import { type PointInTime, PointInTimeError } from './point-in-time.ts';
 import { type ChangeRow, RowCauses } from './row-causes.ts';
 
 export interface PastState extends GatewayState {
@@ -35,16 +35,16 @@ const toPastState = (fold: LogFold): PastState => ({
 });
 
 /** `fold` must not be past `moment`. */
-export async function getStateAt(fold: LogFold, moment: Moment): Promise<PastState> {
+export async function getStateAt(fold: LogFold, moment: PointInTime): Promise<PastState> {
   await fold.advanceTo(moment);
   return toPastState(fold);
 }
 
 /** `fold` must not be past `from`. */
-export async function getChangesBetween(fold: LogFold, from: Moment, to: Moment): Promise<Changes> {
+export async function getChangesBetween(fold: LogFold, from: PointInTime, to: PointInTime): Promise<Changes> {
   const before = await getStateAt(fold, from);
   if (to && !('position' in to) && to.atMs < (before.atMs ?? 0))
-    throw new MomentError('the second moment is before the first');
+    throw new PointInTimeError('the second moment is before the first');
   const causes = new RowCauses(fold);
   await fold.advanceTo(to, ({ stream, position, atMs, kind, actor, reason }) =>
     causes.record(stream, { position: String(position), atMs, kind, actor, reason }),

@@ -95,15 +95,15 @@ export async function recordDisclosure(
  */
 export function createDisclosureRecorder(ports: DisclosurePorts, pseudonymize: AddressReplacer) {
   const recent = new Map<string, { readonly atMs: number; readonly recorded: Promise<void> }>();
-  return ({ repeatKey, isNew, ...details }: DescribedDisclosure, meta: CommandMeta): Promise<void> => {
+  return ({ dedupeKey, isNew, ...details }: DescribedDisclosure, meta: CommandMeta): Promise<void> => {
     const record = (): Promise<void> =>
       recordDisclosure(
         ports,
         { ...details, about: replaceAddresses(details.about, pseudonymize) },
         { ...meta, reason: replaceAddresses(meta.reason, pseudonymize) },
       );
-    if (repeatKey === undefined) return record();
-    const key = createHash('sha256').update(`${meta.actor} ${details.what} ${repeatKey}`).digest('base64');
+    if (dedupeKey === undefined) return record();
+    const key = createHash('sha256').update(`${meta.actor} ${details.what} ${dedupeKey}`).digest('base64');
     const previous = recent.get(key);
     if (previous && !isNew && Math.abs(meta.atMs - previous.atMs) < DEDUPLICATION_WINDOW_MS)
       return previous.recorded;

@@ -46,9 +46,9 @@ export function listSubfolders(folder: string): string[] {
 const historyFolders = (layout: Layout): string[] => [
   layout.traceIndex,
   layout.reportCounts,
-  ...listSubfolders(layout.traceCopyIndexes),
+  ...listSubfolders(layout.traceReplicaIndexes),
   layout.trace,
-  ...listSubfolders(layout.traceCopies),
+  ...listSubfolders(layout.traceReplicas),
 ];
 
 const webmailRowsFolder = ({ webmail }: Layout): string => join(webmail, 'rows');
@@ -69,7 +69,7 @@ function excludedPaths(layout: Layout): ReadonlySet<string> {
     layout.restoreMarker,
     layout.sendFence,
     layout.clockComparison,
-    layout.receivePolicyUntil,
+    layout.policyLeaseFile,
     layout.queueRequests,
     layout.levels,
     takeoverFlagPath(layout.conversations),
@@ -85,8 +85,8 @@ function excludedPaths(layout: Layout): ReadonlySet<string> {
     // Copied as snapshots.
     ...historyFolders(layout),
     webmailRowsFolder(layout),
-    layout.traceCopyIndexes,
-    layout.traceCopies,
+    layout.traceReplicaIndexes,
+    layout.traceReplicas,
     // Messages that are not yet accepted, or already finished.
     layout.spoolIncoming,
     layout.spoolSpare,

@@ -18,7 +18,7 @@ import { dataLayout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
-import { acceptUnitConnections, isStartedBySocket } from '#node/platform/runtime/unit.ts';
+import { acceptUnitConnections, isSocketActivated } from '#node/platform/runtime/unit.ts';
 import type { JobMessage, JobRequest } from './job-process.ts';
 import { unpackBackup, unpackedLayout } from './unpack-backup.ts';
 import { verifyBackup } from './verify-backup.ts';
@@ -87,6 +87,6 @@ async function openSystemdChannel(): Promise<JobChannel> {
   return { request: request as JobRequest, input: dataSocket, output: dataSocket, notify };
 }
 
-const channel = await (isStartedBySocket() ? openSystemdChannel() : openChildProcessChannel());
+const channel = await (isSocketActivated() ? openSystemdChannel() : openChildProcessChannel());
 await run(channel).catch((error: Error) => channel.notify({ kind: 'problem', problem: error.message }));
 process.exit(0);

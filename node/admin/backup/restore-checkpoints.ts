@@ -36,8 +36,8 @@ export async function restoreCheckpoints(layout: Layout, { journalInodes = {} }:
   if (flowCounts !== null) writeDurable(layout.flowCounts, translate(flowCounts));
   await translateRows(layout.reportCounts, 'progress', translate);
   await translateRows(layout.traceIndex, 'tail!', translate);
-  for (const index of listSubfolders(layout.traceCopyIndexes))
-    await translateRows(index, 'tail!', createTranslator(join(layout.traceCopies, basename(index))));
+  for (const index of listSubfolders(layout.traceReplicaIndexes))
+    await translateRows(index, 'tail!', createTranslator(join(layout.traceReplicas, basename(index))));
 }
 
 async function translateRows(folder: string, prefix: string, translate: Translate): Promise<void> {

@@ -163,19 +163,21 @@ async function writeSettings(
   const omittedFiles: Manifest['leftOut'] = [];
   if (settings.file === undefined) return { named: includedFiles, leftOut: omittedFiles };
   await addEntry(ENTRY.settings, await readFile(settings.file));
-  for (const { entry, path } of listPaths(settingsSchema, settings)) {
-    if (entry.join('.') === 'data') continue;
+  for (const { keyPath, path } of listPaths(settingsSchema, settings)) {
+    if (keyPath.join('.') === 'data') continue;
     // The passwords of shared routes are listed under `send.credentials` too.
-    if (settings.shared?.includes(entry.slice(0, 2).join('.')) && entry[1] === 'routes') continue;
+    if (settings.shared?.includes(keyPath.slice(0, 2).join('.')) && keyPath[1] === 'routes') continue;
     // Under systemd, a file may be readable only by one process's user.
-    const bytes = EXCLUDED_SETTINGS.includes(entry.join('.')) ? null : await readFile(path).catch(() => null);
+    const bytes = EXCLUDED_SETTINGS.includes(keyPath.join('.'))
+      ? null
+      : await readFile(path).catch(() => null);
     if (!bytes) {
-      omittedFiles.push({ entry: [...entry], path });
+      omittedFiles.push({ entry: [...keyPath], path });
       continue;
     }
     await addEntry(ENTRY.named + includedFiles.length, bytes);
     const inData = relative(settings.data, path);
-    includedFiles.push({ entry: [...entry], path, ...(!inData.startsWith('../') && { inData }) });
+    includedFiles.push({ entry: [...keyPath], path, ...(!inData.startsWith('../') && { inData }) });
   }
   return { named: includedFiles, leftOut: omittedFiles };
 }

@@ -1,6 +1,6 @@
 /** Runs one command: parses its arguments, connects to the gateway, and prints its result or error. */
 
-import { formatMoment } from '#node/admin/audit/moment.ts';
+import { formatPointInTime } from '#node/admin/audit/point-in-time.ts';
 import { CommandFailed, createAdminClient, type OperatorPassword } from '#node/admin/client/admin-client.ts';
 import { createApi } from '#node/admin/client/api.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
@@ -11,8 +11,8 @@ import { followTlsRoots } from '#node/platform/levels/tls-roots.ts';
 import { type Command, type CommandContext, UsageError } from './core/command.ts';
 import { failureMessage } from './core/errors.ts';
 import { describeInvalid } from './core/invalid-input.ts';
-import { moment, replayTo } from './core/moment.ts';
 import { render } from './core/output.ts';
+import { pointInTimeValue, replayTo } from './core/point-in-time.ts';
 import { type ParsedArguments, parseArguments } from './parse.ts';
 
 /** Returns the exit code, 0 or 1. Throws `UsageError`. */
@@ -32,8 +32,8 @@ export async function runCommand(name: string, command: Command, argv: readonly 
       throw new UsageError(
         '--at is not supported: this command makes a change, or shows data that is not in the event log',
       );
-    const pointInTime = globals.at === undefined ? null : moment.parse(globals.at, '--at');
-    const at = pointInTime && formatMoment(pointInTime);
+    const pointInTime = globals.at === undefined ? null : pointInTimeValue.parse(globals.at, '--at');
+    const at = pointInTime && formatPointInTime(pointInTime);
     const operator = readCredentials(globals);
     input = readInput();
     const api = createApi(createAdminClient(layout, operator, at, confirmNewFormat));
@@ -44,7 +44,7 @@ export async function runCommand(name: string, command: Command, argv: readonly 
       api,
       json,
       hasOperator: operator !== null,
-      pastMs: at === null ? undefined : await replayTo(api, at),
+      asOfMs: at === null ? undefined : await replayTo(api, at),
       print: (value, ...lines) => console.log(json ? JSON.stringify(value, null, 2) : render(lines)),
     };
     return (await command.run(context, input)) === false ? 1 : 0;

@@ -1,6 +1,6 @@
 /** Builds this version's OpenAPI document, without a running gateway. */
 import { buildOpenApiDocument } from '#node/admin/server/rest/openapi-document.ts';
 import { ADMIN_PROCEDURES } from './admin-router.ts';
-import answerSchemas from './answer-schemas.json' with { type: 'json' };
+import responseSchemas from './answer-schemas.json' with { type: 'json' };
 
-export const describeApi = (): object => buildOpenApiDocument(ADMIN_PROCEDURES, answerSchemas);
+export const describeApi = (): object => buildOpenApiDocument(ADMIN_PROCEDURES, responseSchemas);

@@ -9,7 +9,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { SignIn } from '#node/admin/features/access/operators/sign-in.ts';
-import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
+import type { MailFlowCounters } from '#node/admin/features/mail/messages/flow-tally.ts';
 import { scannerMetrics } from '#node/admin/features/mail/scanners/scanner-metrics.ts';
 import type { ScannersService } from '#node/admin/features/mail/scanners/scanners-service.ts';
 import { formatFlowMetrics } from '#node/admin/features/monitoring/metrics/flow-metrics.ts';
@@ -25,7 +25,7 @@ import { isProxied } from '#node/platform/proxy-protocol/listener.ts';
 export interface HealthSources {
   readonly drill: DrillResponder;
   readonly status: StatusService;
-  readonly flow: Pick<FlowTally, 'totals'>;
+  readonly flow: Pick<MailFlowCounters, 'totals'>;
   readonly scanners: Pick<ScannersService, 'state'>;
   readonly signIn: SignIn;
   /** Whether the request is authenticated or came over the local socket. */

@@ -38,7 +38,7 @@ export function createAdminJobs(
 ): Job[] {
   const { ledger, keys, models, validate, nowMs, cluster, settings } = deps;
   const validator = createCertificateValidator(models, validate, nowMs);
-  const authority = createCertificateAuthority({ ledger, keys }, toCaSettings(settings));
+  const ca = createCertificateAuthority({ ledger, keys }, toCaSettings(settings));
   const isLeaderFor = (job: string) => () => cluster.isLeader(job);
   return [
     { name: 'record system actions', ...FREQUENT_JOB, run: () => recordPendingActions(deps) },
@@ -70,7 +70,7 @@ export function createAdminJobs(
       intervalMs: 10 * SECOND_MS,
       runAtStart: true,
       detached: true,
-      run: () => resumeErasures({ ...deps, authority }, isLeaderFor('erasures')),
+      run: () => resumeErasures({ ...deps, ca }, isLeaderFor('erasures')),
     },
     {
       name: 'erase addresses from local files',
@@ -83,7 +83,7 @@ export function createAdminJobs(
     {
       name: 'update domain key statements',
       ...FREQUENT_JOB,
-      run: createPublicationUpdater({ ...deps, authority }, isLeaderFor('domain-keys')),
+      run: createPublicationUpdater({ ...deps, ca }, isLeaderFor('domain-keys')),
     },
     {
       name: 'record exports',

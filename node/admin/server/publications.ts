@@ -32,7 +32,7 @@ export async function startPublicServer(
   requireProxyProtocol(app.server, crl.proxyProtocol, log);
   serveChallenges(app, async (_client, token) => {
     const value = await challenges.keyAuthorization({ token });
-    return value === null ? { kind: 'nothing' } : { kind: 'found', value };
+    return value === null ? { kind: 'not-found' } : { kind: 'found', value };
   });
   servePublications(app, '/*', publications);
   const url = await app.listen({ host: crl.address, port: crl.port });

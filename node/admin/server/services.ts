@@ -86,7 +86,7 @@ import {
   conversationAlerts,
   conversationCatchUpAlerts,
 } from '#node/admin/features/policy/rules/conversation-alerts.ts';
-import { createDryRunLookups, createDryRuns } from '#node/admin/features/policy/rules/dry-runs.ts';
+import { createDryRunLookups, createDryRunner } from '#node/admin/features/policy/rules/dry-runs.ts';
 import { routeAlerts } from '#node/admin/features/policy/rules/named-routes.ts';
 import { policyService } from '#node/admin/features/policy/rules/policy-service.ts';
 import type { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
@@ -113,7 +113,7 @@ import { createSettingsApplier } from '#node/admin/features/system/settings/appl
 import { createClusterSettings } from '#node/admin/features/system/settings/cluster-settings.ts';
 import { settingsService } from '#node/admin/features/system/settings/settings-service.ts';
 import { setupService } from '#node/admin/features/system/setup/setup-service.ts';
-import { createUpgrades, upgradeAlerts } from '#node/admin/features/system/upgrade/upgrade-service.ts';
+import { createUpgradeManager, upgradeAlerts } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import type { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
@@ -131,7 +131,7 @@ import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
 import type { createClusterClient } from '#node/cluster/administration/client.ts';
 import type { createPeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { createInstaller } from '#node/host/upgrade/installer.ts';
-import type { ArchiveCalls } from '#node/mail/protect/archive/archive-calls.ts';
+import type { ArchiveClient } from '#node/mail/protect/archive/archive-calls.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { createTlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
@@ -151,11 +151,11 @@ type FeatureServices = ReturnType<typeof createFeatureServices>['services'];
 
 /** One set of read models, one clock, and the clients that the process keeps open. */
 export interface ServerDeps extends ServiceDeps {
-  readonly address: AddressMonitor;
+  readonly addressMonitor: AddressMonitor;
   readonly alertMonitor: AlertMonitor;
-  readonly archive: ArchiveCalls;
+  readonly archive: ArchiveClient;
   readonly cluster: ReturnType<typeof createClusterClient>;
-  readonly others: ReturnType<typeof createPeerProxyClient>;
+  readonly peerProxy: ReturnType<typeof createPeerProxyClient>;
   readonly gateways: OtherGateways;
   readonly fetch: ReturnType<typeof createFetchClient>;
   readonly outbox: SessionOutbox;
@@ -193,9 +193,9 @@ function buildServices(deps: ServerDeps, access: AccessRules, past: PastService)
 function createFeatureServices(deps: ServerDeps, access: AccessRules, past: PastService) {
   const { settings, ledger, keys, models, nowMs, fetch, validate, queryGateways, queue } = deps;
   const validator = createCertificateValidator(models, validate, nowMs);
-  const authority = createCertificateAuthority({ ledger, keys }, toCaSettings(settings));
+  const ca = createCertificateAuthority({ ledger, keys }, toCaSettings(settings));
   const directoryCache = createDirectoryCache({ models, fetch, keys, nowMs });
-  const dryRunner = createDryRuns(
+  const dryRunner = createDryRunner(
     createDryRunLookups(
       deps,
       validator,
@@ -247,11 +247,15 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     publicRoots: publicRoots.alerts,
     tlsRoots: tlsRoots.alerts,
     settings: sharedSettings.alerts,
-    serviceAddress: addressAlerts(deps.address),
+    serviceAddress: addressAlerts(deps.addressMonitor),
     upgrade: upgradeAlerts(models),
   };
   const status = statusService(deps, alertSources);
-  const upgradeManager = createUpgrades(deps, status, createInstaller(process.env.SEALGATE_UPGRADE_SOCKET));
+  const upgradeManager = createUpgradeManager(
+    deps,
+    status,
+    createInstaller(process.env.SEALGATE_UPGRADE_SOCKET),
+  );
   const settingsApi = settingsService(deps, applier, sharedSettings);
   const drill = createFailoverDrill(deps, status, tls.service.list);
   const checklist = createGoLiveChecklist({
@@ -270,15 +274,15 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     certificates: certificatesService({
       ...deps,
       validator,
-      authority,
-      holdForKey: (key, by) => holdMessagesForKey(queue, trace, key, by),
+      ca,
+      holdForKey: (key, actor) => holdMessagesForKey(queue, trace, key, actor),
     }),
     imports: importsService(deps),
     approvals: createApprovalsService(deps, access),
     guard: createGuardService(deps),
     keySearch: keySearchService(deps),
     publicRoots: publicRootsService(deps),
-    authorities: authoritiesService({ ...deps, authority }),
+    authorities: authoritiesService({ ...deps, ca }),
     issuance: issuanceService(deps),
     issuers: issuersService({ ...deps, directory: directoryCache }),
     users,
@@ -286,7 +290,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     directory: directoryService({ ...deps, directoryCache }),
     directories: directoriesService(deps),
     delegates: delegatesService(deps),
-    erasure: erasureService({ ...deps, authority }),
+    erasure: erasureService({ ...deps, ca }),
     logExport: createLogExportService(ledger, nowMs),
     checkpointStamps: createCheckpointStampsService(deps),
     policy,
@@ -299,8 +303,8 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     contact: contactService(deps),
     webmail,
     notices: noticesService(deps),
-    domainKeys: domainKeysService({ ...deps, authority }),
-    discovery: discoveryService({ ...deps, authority }),
+    domainKeys: domainKeysService({ ...deps, ca }),
+    discovery: discoveryService({ ...deps, ca }),
     sms: smsService({ ...deps, directory: directoryCache }),
     phoneNumbers: phoneNumbersService({ ...deps, directory: directoryCache }),
     hsmKeys: hsmKeysService(deps),
@@ -320,7 +324,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     setup: setupService({
       ...deps,
       applier,
-      authority,
+      ca,
       users,
       policy,
       branding,
@@ -359,4 +363,4 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
 
 /** Sessions still waiting in the outbox do not belong in a past view. */
 const withoutWaitingSessions = (deps: ServerDeps): ServerDeps =>
-  deps.past ? { ...deps, outbox: { ...deps.outbox, pendingSessionEvents: () => [] } } : deps;
+  deps.pastView ? { ...deps, outbox: { ...deps.outbox, pendingSessionEvents: () => [] } } : deps;

@@ -48,7 +48,7 @@ import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { waitFor } from '#node/platform/runtime/wait-for.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
-import { feedModels } from '#node/storage/ledger/models-feed.ts';
+import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';
 import { openTextFile } from '#node/storage/ledger/text-file.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -75,7 +75,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const quarantine = shutdown.add(createQuarantineClient(layout));
   const systemQueue = createSystemQueueClient(layout, quarantine);
   const models = new ReadModels(openTextFile(layout.modelTexts, { isPersistent: false }));
-  const feed = shutdown.add(await feedModels(ledger, models));
+  const feed = shutdown.add(await subscribeReadModels(ledger, models));
   feed.done.catch((error: Error) => {
     log.fatal({ error: error.message }, 'cannot follow the event log');
     process.exit(1); // The supervisor restarts it.
@@ -100,10 +100,12 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const traces = shutdown.add(
     await openLocalTraces(layout, log, createLocalRecords(reader, models), isInternal),
   );
-  const tally = shutdown.add(
+  const reportCounters = shutdown.add(
     await openReportTally(layout, log, { isInternal, timeZone, isDemo: settings.tryOut }),
   );
-  const localReports = createLocalReports(tally, (address) => models.users.findOrganisation(address));
+  const localReports = createLocalReports(reportCounters, (address) =>
+    models.users.findOrganisation(address),
+  );
   const gateways = shutdown.add(createOtherGateways(cluster));
   const queryGateways = createGatewayQuerier(traces, peerProxy, gateways);
   shutdown.add(await serveDeliveries(layout, queryGateways, log));
@@ -123,7 +125,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     readScheduler: createReadScheduler(),
     alertMonitor,
     backups,
-    address: addressMonitor,
+    addressMonitor,
   };
   const outbox = shutdown.add(createSessionOutbox(baseDeps, openLocalStore(layout, 'sessions', log)));
   const codes = createCodeClaims({ ...deps, cluster, peerProxy }, openLocalStore(layout, 'used-codes', log));
@@ -133,7 +135,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     outbox,
     codes,
     cluster,
-    others: peerProxy,
+    peerProxy,
     gateways,
     validate,
     journal,
@@ -143,7 +145,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     queue,
     archive: quarantine,
     eraseLocally: createLocalErasure({ ...removalDeps, reader }),
-    retention: createRetention({ ...removalDeps, tally, clock: watchClock(layout, log) }),
+    retention: createRetention({ ...removalDeps, tally: reportCounters, clock: watchClock(layout, log) }),
   };
   const {
     services,
@@ -172,7 +174,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   ]);
   shutdown.add(await serveTraces(layout, traces, servePeerRequest, log));
   const getPublishedCas = createPublishedCas(models, nowMs);
-  const publications: PublicationFinder = (path) => findPublication(getPublishedCas().authorities, path);
+  const publications: PublicationFinder = (path) => findPublication(getPublishedCas().cas, path);
   const crlServer = await startPublicServer(context, publications, tls);
   const lookups = { ...createPublicKeysBackend(models, nowMs), keyAuthorization: tls.keyAuthorization };
   const publicKeyServer = settings.publish ? await servePublicKeys(layout, lookups, log) : null;

@@ -15,7 +15,7 @@ import type { ServiceView } from '#node/admin/features/access/organisations/scop
 import { serveLogDownload } from '#node/admin/features/audit/log-export/log-download.ts';
 import { serveMailboxFiles } from '#node/admin/features/mail/demo/mailbox-files.ts';
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
+import type { MailFlowCounters } from '#node/admin/features/mail/messages/flow-tally.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type CallLimits, createCallLimits } from '#node/admin/server/api/call-limits.ts';
 import type { AdminContext, AdminServices, Caller } from '#node/admin/server/api/context.ts';
@@ -58,7 +58,7 @@ export interface WebDeps {
   readonly services: AdminServices;
   readonly trace: ClusterTraces;
   /** For the metrics. */
-  readonly flow: Pick<FlowTally, 'totals'>;
+  readonly flow: Pick<MailFlowCounters, 'totals'>;
   readonly signIn: SessionDeps;
   readonly publications: PublicationFinder;
   /** The folder of the built admin UI; defaults to the one in this tree. */
@@ -84,12 +84,12 @@ const CLI_CALLER: Caller = {
   procedures: ACCESS_RULES.allowedProcedures({ roles: ['administrator'], organisation: null }),
   areas: ACCESS_RULES.changeableAreas({ roles: ['administrator'], organisation: null }),
   organisation: null,
-  mustChange: false,
+  mustChangePassword: false,
 };
 
 /** Metrics cover all organisations, and are not available to a session that has yet to complete its sign-in. */
 const hasGatewayWideAccess = (caller: Caller | null): boolean =>
-  caller?.organisation === null && !caller.mustChange && !caller.mustSetUpFactor;
+  caller?.organisation === null && !caller.mustChangePassword && !caller.mustSetUpFactor;
 
 const canReadMailbox = (caller: Caller | null): boolean =>
   hasGatewayWideAccess(caller) && caller?.procedures.has('mailbox.get') === true;
@@ -111,15 +111,19 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   const browserApp = createApp(https, trustedProxies);
   const cookies = createCookieAuth(signIn, https !== null);
   const warn = createSecurityLog(log, deps.signIn.nowMs);
-  const limits = createCallLimits(() => getSignInPolicy(deps.signIn).callsPerMinute, deps.signIn.nowMs, warn);
+  const rateLimiter = createCallLimits(
+    () => getSignInPolicy(deps.signIn).callsPerMinute,
+    deps.signIn.nowMs,
+    warn,
+  );
   const api = { ...deps, signIn, log, warn, drill: createDrillResponder(settings.node, layout, log) };
-  serveApi(browserApp, cookies, api, limits);
+  serveApi(browserApp, cookies, api, rateLimiter);
   serveRestApi(browserApp, {
     access: ACCESS_RULES,
     services: deps.services,
     log,
     warn,
-    limits,
+    limits: rateLimiter,
     describe: async () => (await import('./describe-api.ts')).describeApi(),
     isSignedIn: async (request) => (await cookies.resolveCaller(request)) !== null,
     createContext: (caller, request) => createRequestContext(api, caller, request),
@@ -196,7 +200,7 @@ interface FailedCall {
   readonly ctx: AdminContext | undefined;
 }
 
-function serveApi(app: FastifyInstance, auth: RequestAuth, deps: ApiDeps, limits: CallLimits): void {
+function serveApi(app: FastifyInstance, auth: RequestAuth, deps: ApiDeps, rateLimiter: CallLimits): void {
   const { services, flow, signIn, log, warn } = deps;
   app.addHook('onRequest', async (_request, reply) => {
     reply.headers(securityHeaders(auth.tls, null));
@@ -246,7 +250,7 @@ function serveApi(app: FastifyInstance, auth: RequestAuth, deps: ApiDeps, limits
             token: auth.readToken(req),
             setToken: (token) => auth.setToken(res, token),
             countCall(procedure) {
-              const waitSeconds = caller === null ? 0 : limits(caller.actor, procedure);
+              const waitSeconds = caller === null ? 0 : rateLimiter(caller.actor, procedure);
               if (waitSeconds === 0) return;
               res.header('retry-after', waitSeconds);
               throw new AdminRefusal('rate-limited', 'general.rateLimited', { seconds: waitSeconds });

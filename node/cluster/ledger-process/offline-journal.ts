@@ -105,7 +105,7 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
 
   function status(): OfflineStatus {
     const isCutOff =
-      log.status().obstacle === 'no-quorum' &&
+      log.status().writeBlocker === 'no-quorum' &&
       outageSinceMs !== null &&
       Math.abs(nowMs() - outageSinceMs) >= OUTAGE_MIN_MS;
     const untilMs = limitMs === 'off' || contactMs === null ? null : contactMs + limitMs;
@@ -115,8 +115,8 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
 
   /** Also accepts lines while there is a majority, because the gateway works offline until its merge is complete. */
   async function add(line: Line): Promise<void> {
-    const { obstacle, reason } = log.status();
-    if (!isWithinLimits() || (obstacle !== null && obstacle !== 'no-quorum'))
+    const { writeBlocker, reason } = log.status();
+    if (!isWithinLimits() || (writeBlocker !== null && writeBlocker !== 'no-quorum'))
       throw new LogError('no-quorum', reason || 'changes made offline are being merged');
     await file.append(line);
     applyLine(line);
@@ -125,8 +125,8 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
   return {
     status: async () => status(),
     async poll() {
-      const { writable, obstacle, mode } = log.status();
-      outageSinceMs = obstacle === 'no-quorum' ? (outageSinceMs ?? nowMs()) : null;
+      const { writable, writeBlocker, mode } = log.status();
+      outageSinceMs = writeBlocker === 'no-quorum' ? (outageSinceMs ?? nowMs()) : null;
       if (!writable || mode === 'single' || limitMs === 'off') return;
       const now = nowMs();
       if (savedContactMs === null || Math.abs(now - savedContactMs) >= SAVE_CONTACT_INTERVAL_MS) {
@@ -137,7 +137,7 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
       contactMs = now;
     },
     read: () => lock.run(async () => toOfflineJournals(journal)[0] ?? null),
-    readAside: () => lock.run(async () => archived.flatMap(toOfflineJournals)),
+    readArchived: () => lock.run(async () => archived.flatMap(toOfflineJournals)),
     addChange: (batch, base) =>
       lock.run(async () => {
         if (journal.changes.has(batch[0]?.id ?? '')) return;
@@ -171,14 +171,14 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
         journal = emptyJournal();
         return true;
       }),
-    setAside: () =>
+    archive: () =>
       lock.run(async () => {
         if (journal.base === null) return;
         const line: Line = { setAside: true };
         await file.append(line);
         applyLine(line);
       }),
-    clearAside: (id) =>
+    deleteArchived: (id) =>
       lock.run(async () => {
         const remaining = archived.filter((candidate) =>
           toOfflineJournals(candidate).some((contents) => journalId(contents) !== id),

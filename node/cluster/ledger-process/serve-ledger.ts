@@ -12,7 +12,7 @@ import { isRedaction } from '#consensus/redaction.ts';
 import { Lock } from '#domain/kernel/lock.ts';
 import type { ClusterAdministration, ClusterCalls, OpenedLedger } from '#node/cluster/administration/port.ts';
 import type { Handlers, Request } from '#node/platform/ipc/port.ts';
-import type { FaultListener, IpcService } from '#node/platform/ipc/server.ts';
+import type { ErrorListener, IpcService } from '#node/platform/ipc/server.ts';
 import { collectGarbage } from '#node/platform/runtime/collect-garbage.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
@@ -58,7 +58,7 @@ export function createLedgerService(
   { log, append, cluster, administration, signers }: OpenedLedger,
   offline: OfflinePort,
   identity: LedgerIdentity,
-  onFault: FaultListener,
+  onError: ErrorListener,
 ): IpcService<ClusterCalls, LedgerStreams> {
   const { clusterId, node, publicKey } = identity;
   const quorumHead = coalesce(() => log.head('quorum'));
@@ -79,7 +79,7 @@ export function createLedgerService(
       signers: () => ({ ...signers(), [node]: publicKey }),
       checkpoints: ({ from, limit }) => log.checkpoints.list(from, Math.min(limit, CHECKPOINTS_MAX)),
       signExport: () => log.signExport(),
-      saveSnapshot: ({ name, at, data }) => log.snapshots.save(name, at, data),
+      saveSnapshot: ({ name, head, data }) => log.snapshots.save(name, head, data),
       loadSnapshot: async ({ name }) => {
         const snapshot = await log.snapshots.load(name);
         if (snapshot && snapshot.data.length > LARGE_SNAPSHOT_BYTES)
@@ -102,7 +102,7 @@ export function createLedgerService(
       },
       'cluster.follow': (_, push, signal) => pushViews(cluster, push, signal),
     },
-    onFault,
+    onError,
   };
 }
 
@@ -187,9 +187,9 @@ function offlineCalls(offline: OfflinePort): HandlerGroup<'offline'> {
     'offline.dataKey': ({ subject }) => offline.dataKey(subject),
     'offline.readStream': ({ stream }) => offline.readStream(stream),
     'offline.clear': ({ entries }) => offline.clear(entries),
-    'offline.setAside': () => offline.setAside(),
-    'offline.readAside': () => offline.readAside(),
-    'offline.clearAside': ({ id }) => offline.clearAside(id),
+    'offline.archive': () => offline.archive(),
+    'offline.readArchived': () => offline.readArchived(),
+    'offline.deleteArchived': ({ id }) => offline.deleteArchived(id),
   };
 }
 

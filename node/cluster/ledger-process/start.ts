@@ -67,7 +67,7 @@ export const start: StartProcess = async (context) => {
     const opened = await openLedger(context, identity, reopen);
     const { log: events } = opened;
     for (const notice of events.notices) log.warn({ notice }, 'event log: repaired at startup');
-    const onFault = (error: unknown, method: string): void => {
+    const onError = (error: unknown, method: string): void => {
       log.error({ method, error: (error as Error).stack }, 'fault in the ledger');
     };
     const journal = openOfflineJournal({
@@ -89,7 +89,7 @@ export const start: StartProcess = async (context) => {
     const headPublisher = await publishHead(layout.publishedHead, events, log);
     const server = await startIpcServer<ClusterCalls, LedgerStreams>(
       layout.ledgerSocket,
-      createLedgerService(opened, journal, identity, onFault),
+      createLedgerService(opened, journal, identity, onError),
     );
     const statusTimer = watchStatus(events, log);
     const scrubber = scheduleScrubs(events, log);
@@ -123,7 +123,9 @@ export const start: StartProcess = async (context) => {
 /** Whether every gateway can read events of this format. */
 async function canAllGatewaysRead(format: number, { log, cluster }: OpenedLedger): Promise<boolean> {
   if ((await currentLogFormat(log)) >= format) return true;
-  return (await cluster.view()).members.every(({ role, reads }) => role === 'witness' || reads >= format);
+  return (await cluster.view()).members.every(
+    ({ role, maxLogFormat }) => role === 'witness' || maxLogFormat >= format,
+  );
 }
 
 /** Logs why appends are rejected, each time the reason changes. */

@@ -22,14 +22,14 @@ export const knownMemberSchema = z.strictObject({
 });
 
 /** An internal CA of the cluster. `series` is the version number of its key. */
-const nodeAuthoritySchema = z.strictObject({ series: z.number().int().positive(), certificate: z.string() });
-export const nodeAuthoritiesSchema = z.strictObject({
-  gateway: nodeAuthoritySchema,
-  peer: nodeAuthoritySchema,
-  client: nodeAuthoritySchema,
+const nodeCaSchema = z.strictObject({ series: z.number().int().positive(), certificate: z.string() });
+export const nodeCasSchema = z.strictObject({
+  gateway: nodeCaSchema,
+  peer: nodeCaSchema,
+  client: nodeCaSchema,
 });
 
-export const partialAuthoritiesSchema = nodeAuthoritiesSchema.partial();
+export const partialNodeCasSchema = nodeCasSchema.partial();
 
 const clusterFileSchema = z.strictObject({
   format: z.literal(1),
@@ -58,7 +58,7 @@ const clusterFileSchema = z.strictObject({
     .default(null),
   /** The generation has started here, but its event has not been recorded yet. */
   pending: z
-    .strictObject({ from: z.string(), atMs: z.number(), authorities: nodeAuthoritiesSchema })
+    .strictObject({ from: z.string(), atMs: z.number(), authorities: nodeCasSchema })
     .nullable()
     .default(null),
   /** An older log of this machine that was set aside and has yet to be checked for events missing from the current log. */

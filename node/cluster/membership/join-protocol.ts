@@ -6,10 +6,10 @@
  * through the vault, sealed to the joiner's node key.
  */
 import { z } from 'zod';
-import { CUT_OFF_CHOICES } from '#domain/cluster/cut-off-site.ts';
+import { PARTITION_POLICIES } from '#domain/cluster/cut-off-site.ts';
 import { sharedFileSchema } from '#node/platform/config/shared-file.ts';
 import type { DerByCertificateName } from './certificate-names.ts';
-import { knownMemberSchema, nodeAuthoritiesSchema, partialAuthoritiesSchema } from './cluster-file.ts';
+import { knownMemberSchema, nodeCasSchema, partialNodeCasSchema } from './cluster-file.ts';
 
 export const JOINER_CERTIFICATES = ['gateway', 'etcd-server', 'etcd-peer', 'etcd-client'] as const;
 
@@ -60,7 +60,7 @@ export const joinRequestSchema = z.strictObject({
    * The policy for a network partition. Sent when the request is repeated after the admission, to a member
    * that has responded with SHADOW_HEADER.
    */
-  whenCutOff: z.enum(CUT_OFF_CHOICES).optional(),
+  whenCutOff: z.enum(PARTITION_POLICIES).optional(),
 });
 export type JoinRequest = z.infer<typeof joinRequestSchema>;
 
@@ -73,9 +73,9 @@ export const joinResponseSchema = z.strictObject({
   admittedAt: z.string().regex(/^\d{1,20}$/),
   role: z.enum(['voter', 'gateway', 'standby', 'witness']),
   engine: z.enum(['own', 'external']).default('own'),
-  authorities: nodeAuthoritiesSchema,
+  authorities: nodeCasSchema,
   /** Additional CAs to trust during a renewal. */
-  alsoTrusted: partialAuthoritiesSchema.default({}),
+  alsoTrusted: partialNodeCasSchema.default({}),
   certificates: certificatesSchema,
   /** For a witness: the current members according to etcd. */
   engineMembers: z
@@ -132,7 +132,7 @@ export interface NewToken {
 
 /** The response to a join request. */
 export type Admission =
-  | { readonly kind: 'admitted'; readonly answer: JoinResponse }
+  | { readonly kind: 'admitted'; readonly response: JoinResponse }
   | { readonly kind: 'refused'; readonly refusal: JoinRefusal; readonly detail: string };
 
 export const readmitRequestSchema = z.strictObject({

@@ -51,7 +51,7 @@ interface ReplicationPorts {
   readonly client: Pick<PeerClient, 'request'>;
   /** The node IDs of the other gateways; null until they are known. */
   readonly gateways: () => readonly string[] | null;
-  readonly awaitsTakeover: () => boolean;
+  readonly isTakeoverPending: () => boolean;
   readonly log: Pick<Log, 'warn'>;
 }
 
@@ -75,7 +75,7 @@ export function replicateConversations({
   folder,
   client,
   gateways,
-  awaitsTakeover,
+  isTakeoverPending,
   log,
 }: ReplicationPorts): Replication {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
@@ -208,7 +208,7 @@ export function replicateConversations({
 
   function flagTakeover(): void {
     const path = takeoverFlagPath(folder);
-    if (awaitsTakeover()) takeoverFlagUntilMs = performance.now() + ADOPTION_GRACE_MS;
+    if (isTakeoverPending()) takeoverFlagUntilMs = performance.now() + ADOPTION_GRACE_MS;
     if (performance.now() > takeoverFlagUntilMs) rmSync(path, { force: true });
     else if (!existsSync(path)) writeFileSync(path, '', { mode: FILE_MODE });
   }

@@ -15,7 +15,7 @@ import {
   type HsmResult,
   operationTimeoutMs,
 } from '#node/pki/keys/forwarding-port.ts';
-import { KEY_IN_NO_TOKEN_MESSAGE, KeysError } from '#node/pki/keys/keys-error.ts';
+import { KEY_NOT_IN_HSM_MESSAGE, KeysError } from '#node/pki/keys/keys-error.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
@@ -92,7 +92,7 @@ export async function requestHsmOperation(
       reasons.push(`${node}: ${(error as Error).message}`);
     }
   }
-  const detail = reasons.length === 0 ? KEY_IN_NO_TOKEN_MESSAGE : reasons.join('; ');
+  const detail = reasons.length === 0 ? KEY_NOT_IN_HSM_MESSAGE : reasons.join('; ');
   throw new KeysError('unavailable', `the key is in the HSM of another gateway: ${detail}`);
 }
 

@@ -35,8 +35,8 @@ export function generationRoutes(cluster: Pick<ClusterClient, 'view' | 'readmit'
       prefix: 'generation',
       open: true,
       async handle({ query }) {
-        const { generation, self, former } = await cluster.view();
-        const removed = former.some(({ node }) => node === query.get('about'));
+        const { generation, self, formerMembers } = await cluster.view();
+        const removed = formerMembers.some(({ node }) => node === query.get('about'));
         return jsonReply({ generation, node: self, removed } satisfies GenerationResponse);
       },
     },
@@ -52,7 +52,7 @@ export function generationRoutes(cluster: Pick<ClusterClient, 'view' | 'readmit'
         if (readmission.kind === 'refused') return jsonReply(readmission, 503);
         const { onChain } = readmission;
         log.info({ member: from, onChain }, 'a member was readmitted to this generation');
-        return jsonReply({ answer: readmission.answer, onChain } satisfies ReadmitResponse);
+        return jsonReply({ answer: readmission.response, onChain } satisfies ReadmitResponse);
       },
     },
   ];
@@ -78,8 +78,8 @@ export function joinRoute(cluster: Pick<ClusterClient, 'admit'>, shadow: string,
         if (!request.success) return refusalReply('malformed');
         const admission = await cluster.admit(request.data);
         if (admission.kind === 'admitted') {
-          log.info({ member: request.data.node, role: admission.answer.role }, 'a member was admitted');
-          const reply = jsonReply(admission.answer);
+          log.info({ member: request.data.node, role: admission.response.role }, 'a member was admitted');
+          const reply = jsonReply(admission.response);
           return { ...reply, headers: { ...reply.headers, [SHADOW_HEADER]: shadow } };
         }
         log.warn({ member: request.data.node, refusal: admission.refusal }, 'a member was not admitted');

@@ -5,7 +5,7 @@
  */
 
 import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts';
-import { UNCOPIED_TIMEOUT_MS, type Uncopied } from '#node/cluster/shadow/protocol/uncopied.ts';
+import { UNCOPIED_TIMEOUT_MS, type UncopiedMessages } from '#node/cluster/shadow/protocol/uncopied.ts';
 import type { ForwardingPort } from '#node/pki/keys/forwarding-port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
@@ -26,9 +26,9 @@ export interface PeerProxyPort extends ForwardingPort {
   /** Like `trace`, for queue queries and all other requests between admin servers (node/admin/server/api/gateway-requests.ts). */
   adminRequest(request: { node: string; query: string; timeoutMs: number }): string | null;
   /** Returns null if the gateway, which may be this one, does not respond. */
-  drain(request: { node: string }): DrainState | null;
+  getDrainState(request: { node: string }): DrainState | null;
   /** Returns the gateway's messages that have no copy, or null if it does not respond. */
-  uncopied(request: { node: string }): Uncopied | null;
+  listUncopied(request: { node: string }): UncopiedMessages | null;
   /** Returns the latest probe of each other gateway. */
   probes(): readonly Probe[];
 }
@@ -39,8 +39,8 @@ export interface PeerProxyClient {
   /** `timeoutMs` overrides PEER_QUERY_TIMEOUT_MS. */
   trace(node: string, query: string, timeoutMs?: number): Promise<string | null>;
   adminRequest(node: string, query: string, timeoutMs: number): Promise<string | null>;
-  drain(node: string): Promise<DrainState | null>;
-  uncopied(node: string): Promise<Uncopied | null>;
+  getDrainState(node: string): Promise<DrainState | null>;
+  listUncopied(node: string): Promise<UncopiedMessages | null>;
   probes(): Promise<readonly Probe[] | null>;
   close(): void;
 }
@@ -60,8 +60,8 @@ export function createPeerProxyClient(layout: Layout): PeerProxyClient {
     trace: (node, query, timeoutMs = PEER_QUERY_TIMEOUT_MS) =>
       call('trace', { node, query, timeoutMs }, timeoutMs),
     adminRequest: (node, query, timeoutMs) => call('adminRequest', { node, query, timeoutMs }, timeoutMs),
-    drain: (node) => call('drain', { node }, PEER_QUERY_TIMEOUT_MS),
-    uncopied: (node) => call('uncopied', { node }, UNCOPIED_TIMEOUT_MS),
+    getDrainState: (node) => call('getDrainState', { node }, PEER_QUERY_TIMEOUT_MS),
+    listUncopied: (node) => call('listUncopied', { node }, UNCOPIED_TIMEOUT_MS),
     probes: () => call('probes', null, 0),
     close: () => ipc.close(),
   };

@@ -10,7 +10,7 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { writeClockComparison } from '#node/platform/clock/clock-watch.ts';
-import { followRunLevel } from '#node/platform/levels/run-level.ts';
+import { watchRunLevel } from '#node/platform/levels/run-level.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { type ClusterView, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
@@ -43,7 +43,7 @@ export function createGatewayProbes(
   client: Pick<PeerClient, 'request'>,
   view: () => ClusterView | null,
 ): { readonly route: PeerRoute; readonly job: Job; latest(): readonly Probe[] } {
-  const runLevel = followRunLevel(layout, log);
+  const runLevel = watchRunLevel(layout, log);
   /** The last reading of each clock, with our monotonic time, so that it stays valid if our clock is set. */
   const readings = new Map<string, { readonly remoteMs: number; readonly elapsedMs: number }>();
   let probes: readonly Probe[] = [];

@@ -57,7 +57,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const shadow = shutdown.add(
     await startShadow({ settings, layout, log, cluster, ledger, client, isUnresponsive }),
   );
-  const copies = shutdown.add(traceCopiesRoute(layout.traceCopies));
+  const copies = shutdown.add(traceCopiesRoute(layout.traceReplicas));
   const tracePusher = startTracePusher({ folder: layout.trace, client, view: currentView, log });
   const gateways = (): string[] | null => view && listOtherGateways(view).map(({ node }) => node);
   const conversations = shutdown.add(
@@ -65,7 +65,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       folder: layout.conversations,
       client,
       gateways,
-      awaitsTakeover: shadow.awaitsTakeover,
+      isTakeoverPending: shadow.isTakeoverPending,
       log,
     }),
   );
@@ -76,13 +76,13 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     calls: {
       trace: (request) => sendTraceQuery(client, request),
       adminRequest: (request) => sendAdminRequest(client, request),
-      drain: ({ node }) => requestDrain(client, node),
-      uncopied: ({ node }) => fetchUncopied(client, node),
+      getDrainState: ({ node }) => requestDrain(client, node),
+      listUncopied: ({ node }) => fetchUncopied(client, node),
       probes: async () => probes.latest(),
       forwardHsmOperation: (request) =>
         requestHsmOperation(client, candidateGateways(currentView()), request),
     },
-    onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
+    onError: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
   });
   const { address, port } = settings.cluster.peer;
   const server = await startPeerServer({

@@ -33,7 +33,7 @@ export interface Shadow {
   readonly routes: readonly PeerRoute[];
   counts(): ShadowCounts;
   /** Whether a silent gateway may have messages that are neither decided nor taken over. */
-  awaitsTakeover(): boolean;
+  isTakeoverPending(): boolean;
   stop(): Promise<void>;
 }
 
@@ -76,7 +76,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     async retainMessages(node, ids) {
       const state = holder.takeover.getSpoolState(node);
       if (state !== null && state.owner === view?.self)
-        await holder.getOwnerNotes(node).recordAdopted(ids, state.epoch, state.owner, state.epoch - 1);
+        await holder.getOwnerJournal(node).recordAdopted(ids, state.epoch, state.owner, state.epoch - 1);
     },
     onPossibleDuplicates,
     isAlone: () => holder.standby.isAlone,
@@ -101,7 +101,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     log,
     isRequired: () => owner.mode() === 'require',
     accepting: () => (view === null ? null : owner.accepting()),
-    lacksHolder: () => view === null || reachability.noneReachable,
+    lacksReplicaTarget: () => view === null || reachability.noneReachable,
     isSuperseded,
   });
   const subscription = cluster.follow((latest) => {
@@ -132,11 +132,11 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   });
   function hasUndecidedCopy(node: string): boolean {
     const isUndecided = (id: string): boolean =>
-      extractOutcomes(holder.getOwnerNotes(node).getProgress(id)?.left ?? []).length === 0 &&
+      extractOutcomes(holder.getOwnerJournal(node).getProgress(id)?.left ?? []).length === 0 &&
       !isSystemMailId(id);
     return holder.store.listEpochs(node).some(({ ids }) => [...ids].some(isUndecided));
   }
-  function awaitsTakeover(): boolean {
+  function isTakeoverPending(): boolean {
     const others = view ? listOtherGateways(view) : [];
     // A third gateway may hold copies too. It takes them over when the owner's lease ends.
     const hasOtherHolders = others.length > 1 && view?.quorum === true;
@@ -187,7 +187,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
       uncopiedRoute({ uncopied, lacksOriginal: (id) => reconciler.lacksOriginal(id) }),
     ],
     counts,
-    awaitsTakeover,
+    isTakeoverPending,
     async stop() {
       subscription.stop();
       reconciler.stop();

@@ -44,18 +44,18 @@ export function startTracePusher(ports: TracePusherPorts): TracePusher {
   async function sendChunk(
     holder: string,
     journal: JournalName,
-    { from, at, lines }: { from: HolderPosition; at: TailCheckpoint; lines: readonly string[] },
+    { from, to, lines }: { from: HolderPosition; to: TailCheckpoint; lines: readonly string[] },
   ): Promise<HolderPosition> {
     const self = view()?.self ?? '';
     const placeholder = from === null ? 'start' : 'unknown';
-    const position = `from=${from ? formatPosition(from) : placeholder}&at=${formatPosition(at)}`;
+    const position = `from=${from ? formatPosition(from) : placeholder}&at=${formatPosition(to)}`;
     const { status, body } = await client.request(holder, {
       method: 'PUT',
       path: `/trace/${self}/${journal}?${position}`,
       body: Buffer.from(lines.map((line) => `${line}\n`).join('')),
       timeoutMs: CHUNK_TIMEOUT_MS,
     });
-    if (status === 204) return at;
+    if (status === 204) return to;
     if (status === 409) return parsePosition((JSON.parse(body.toString('utf8')) as { at: string | null }).at);
     throw new Error(`traces were rejected: status ${status}`);
   }
@@ -63,14 +63,14 @@ export function startTracePusher(ports: TracePusherPorts): TracePusher {
   async function pushJournal(holder: string, journal: JournalName): Promise<void> {
     const key = `${holder} ${journal}`;
     if (positions.get(key) === undefined) {
-      const probe = { from: undefined, at: { inode: 0, offset: 0 }, lines: [] };
+      const probe = { from: undefined, to: { inode: 0, offset: 0 }, lines: [] };
       positions.set(key, await sendChunk(holder, journal, probe));
     }
     const from = positions.get(key) ?? null;
     for (const { lines, checkpoint } of readNewLines(folder, journal, from)) {
       if (stopped) return;
       const before = positions.get(key);
-      const after = await sendChunk(holder, journal, { from: before, at: checkpoint, lines });
+      const after = await sendChunk(holder, journal, { from: before, to: checkpoint, lines });
       positions.set(key, after);
       // The holder's position has changed unexpectedly, so start again from there.
       if (after !== checkpoint) return;

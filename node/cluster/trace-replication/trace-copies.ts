@@ -28,7 +28,7 @@ const POSITION_PATTERN = /^\d{1,20}\.\d{1,16}$/;
 interface JournalCopy {
   readonly file: RotatedFile;
   /** Null if unknown. */
-  at: string | null;
+  position: string | null;
 }
 
 export function traceCopiesRoute(root: string): ClosableRoute {
@@ -47,7 +47,7 @@ export function traceCopiesRoute(root: string): ClosableRoute {
     if (!existsSync(folder)) closeCopies(owner);
     const copy = copies.get(key) ?? {
       file: openRotatedFile(folder, journal),
-      at: readPosition(join(folder, `${journal}.at`)),
+      position: readPosition(join(folder, `${journal}.at`)),
     };
     copies.set(key, copy);
     return copy;
@@ -56,20 +56,20 @@ export function traceCopiesRoute(root: string): ClosableRoute {
   async function put({ from, path, query, body }: PeerRequest): Promise<PeerReply> {
     const [owner = '', name = ''] = path;
     const journal = JOURNALS.find((candidate) => candidate === name);
-    const at = query.get('at') ?? '';
-    if (owner !== from || journal === undefined || !POSITION_PATTERN.test(at)) return { status: 400 };
+    const position = query.get('at') ?? '';
+    if (owner !== from || journal === undefined || !POSITION_PATTERN.test(position)) return { status: 400 };
     const copy = getCopy(owner, journal);
-    if (query.get('from') !== (copy.at ?? 'start')) {
-      return jsonReply({ at: copy.at }, 409);
+    if (query.get('from') !== (copy.position ?? 'start')) {
+      return jsonReply({ at: copy.position }, 409);
     }
     const lines = await readWholeBody(body, CHUNK_BYTES_MAX);
     if (lines === null) return { status: 413 };
     const folder = join(root, owner);
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
     copy.file.append(lines);
-    copy.at = at;
+    copy.position = position;
     const positionFile = join(folder, `${journal}.at`);
-    replaceFile(positionFile, at, FILE_MODE);
+    replaceFile(positionFile, position, FILE_MODE);
     return { status: 204 };
   }
 

@@ -7,8 +7,8 @@
  */
 export type ArmouredBody =
   | { readonly ok: true; readonly octets: Buffer }
-  /** `damage` is a human-readable description. */
-  | { readonly ok: false; readonly damage: string };
+  /** `error` is a human-readable description. */
+  | { readonly ok: false; readonly error: string };
 
 /** In UTF-8 that was decoded as Latin-1, a non-breaking space is two characters. */
 const SPACE = '(?:\\s|\\u00c2\\u00a0)';
@@ -39,4 +39,4 @@ export function decodeArmouredBody(body: string): ArmouredBody {
 
 const CHECKSUM_TAIL_CHARS = 64; // The checksum and trailing white space.
 
-const damaged = (problem: string): ArmouredBody => ({ ok: false, damage: `damaged: ${problem}` });
+const damaged = (problem: string): ArmouredBody => ({ ok: false, error: `damaged: ${problem}` });

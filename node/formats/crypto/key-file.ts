@@ -132,7 +132,7 @@ function parseBlock({ label, text, isComplete }: KeyBlock): KeyFilePart[] {
   if (!isComplete) return unreadable('damaged: its end is missing');
   if (label.endsWith('PRIVATE KEY')) return [{ kind: 'private-key', octets: Buffer.from(text) }];
   const body = decodeArmouredBody(text.slice(text.indexOf('\n'), text.lastIndexOf('-----END')));
-  if (!body.ok) return unreadable(body.damage);
+  if (!body.ok) return unreadable(body.error);
   if (isOpenPgp) return [{ kind: 'openpgp', octets: body.octets }];
   // OpenSSL's "TRUSTED CERTIFICATE" has trust settings after the certificate.
   const [part] = parseBinary(body.octets);

@@ -51,7 +51,7 @@ export async function encryptWithPassword(
 }
 
 /** Returns null for a wrong password. */
-export async function openWithPassword(password: string, lock: PasswordLock): Promise<Buffer | null> {
+export async function decryptWithPassword(password: string, lock: PasswordLock): Promise<Buffer | null> {
   const key = await deriveKey(password, fromBase64Url(lock.salt), lock);
   const encrypted = fromBase64Url(lock.box);
   const tagOffset = encrypted.length - TAG_BYTES;

@@ -53,7 +53,7 @@ export async function readOfficePackage(bytes: Buffer, context: ReaderContext): 
     (await entries.find((entry) => entry.name.toLowerCase() === name)?.content(context)) ?? Buffer.alloc(0);
   if ((await loadPart('meta-inf/manifest.xml')).includes('encryption-data'))
     throw new UnreadableError('encrypted');
-  if (context.onlyFiles) return readZip(bytes, context);
+  if (context.filesOnly) return readZip(bytes, context);
   const workbook = createWorkbookReader(
     await loadPart('xl/sharedstrings.xml'),
     await loadPart('xl/styles.xml'),

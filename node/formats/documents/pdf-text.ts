@@ -8,7 +8,7 @@ const LOST_TEXT_WARNING =
   /Invalid stream|getContentStream|getTextContent - ignoring|Filter ".*" is not supported|Unterminated string/;
 
 /** In square points: a unit square that is scaled to more than this holds a picture. */
-const PICTURE_AREA_MIN = 1_000;
+const IMAGE_AREA_MIN = 1_000;
 /** Beside some text, a picture smaller than this fraction of the page is a logo or a signature. */
 const SCAN_AREA_RATIO = 0.2;
 /** The numbers that describe paths. A glyph takes about 100, and a logo may take thousands. */
@@ -28,7 +28,7 @@ const consoleLock = new Lock();
 
 export async function readPdf(bytes: Buffer, context: ReaderContext): Promise<void> {
   const files: Buffer[] = [];
-  const read = context.onlyFiles ? readFiles : readContent;
+  const read = context.filesOnly ? readFiles : readContent;
   await consoleLock.run(async () => {
     const { warn } = console;
     console.warn = (message: unknown): void => {
@@ -90,7 +90,7 @@ async function readContent(pdf: PDFDocumentProxy, context: ReaderContext, files:
     }
     const visible = text.replace(/\s+/g, '');
     isScan ||=
-      isGarbled(visible) || (visible.length < SCAN_CHARACTERS && (await isPicturePage(page, visible !== '')));
+      isGarbled(visible) || (visible.length < SCAN_CHARACTERS && (await isImagePage(page, visible !== '')));
     hasText ||= visible !== '';
     page.cleanup();
   }
@@ -190,12 +190,12 @@ const areaScale = (matrix: ArrayLike<number> | null): number =>
  * Pictures are left out of the list of operators, but the transformation that stretches a unit square for each is
  * not.
  */
-async function isPicturePage(page: PDFPageProxy, hasText: boolean): Promise<boolean> {
+async function isImagePage(page: PDFPageProxy, hasText: boolean): Promise<boolean> {
   const { OPS } = await import('unpdf/pdfjs');
   const { fnArray, argsArray } = await page.getOperatorList();
   const saved: number[] = [];
   let scale = 1;
-  let pictureArea = 0;
+  let imageArea = 0;
   let pathNumbers = 0;
   let hasPattern = false;
   for (const [index, operator] of fnArray.entries()) {
@@ -210,12 +210,12 @@ async function isPicturePage(page: PDFPageProxy, hasText: boolean): Promise<bool
     if (operator === OPS.setFillColorN) hasPattern ||= operands[0] === 'TilingPattern';
     if (operator !== OPS.transform) continue;
     scale *= areaScale(operands);
-    if (scale >= PICTURE_AREA_MIN && fnArray[index + 1] !== OPS.transform) pictureArea += scale;
+    if (scale >= IMAGE_AREA_MIN && fnArray[index + 1] !== OPS.transform) imageArea += scale;
   }
-  if (!hasText) return pictureArea > 0 || hasPattern || pathNumbers >= PATH_NUMBERS_MIN;
+  if (!hasText) return imageArea > 0 || hasPattern || pathNumbers >= PATH_NUMBERS_MIN;
   const [left = 0, bottom = 0, right = 0, top = 0] = page.view;
   return (
-    pictureArea >= SCAN_AREA_RATIO * (right - left) * (top - bottom) ||
+    imageArea >= SCAN_AREA_RATIO * (right - left) * (top - bottom) ||
     pathNumbers >= PATH_NUMBERS_MIN_WITH_TEXT
   );
 }

@@ -102,7 +102,7 @@ function selectReader(signature: string, type: string): Reader {
 
 function readText(bytes: Buffer, context: ReaderContext): void {
   const text = decodePlainText(bytes);
-  if (!context.onlyFiles && isMisdecoded(bytes, text)) context.reportUnreadable('unsupported');
+  if (!context.filesOnly && isMisdecoded(bytes, text)) context.reportUnreadable('unsupported');
   if (/^-----BEGIN PGP MESSAGE-----/m.test(text)) context.reportUnreadable('encrypted');
   // The type was recognised by the beginning alone. Binary data or UTF-16 may follow.
   if (/[^\0]\0[^\0]\0[^\0]\0/.test(text) || isBinary(text.replace(/\0{16,}/g, '')))
@@ -113,7 +113,7 @@ function readText(bytes: Buffer, context: ReaderContext): void {
 async function readHtml(bytes: Buffer, context: ReaderContext): Promise<void> {
   const embedded: Buffer[] = [];
   const html = decodePlainText(bytes, true);
-  if (!context.onlyFiles && isMisdecoded(bytes, html)) context.reportUnreadable('unsupported');
+  if (!context.filesOnly && isMisdecoded(bytes, html)) context.reportUnreadable('unsupported');
   writeHtmlText(
     html,
     (text) => context.write(text),
@@ -146,18 +146,18 @@ class FileReaderContext implements ReaderContext {
     this.#depth = depth;
   }
 
-  get onlyFiles(): boolean {
-    return this.#sink.onlyFiles ?? false;
+  get filesOnly(): boolean {
+    return this.#sink.filesOnly ?? false;
   }
 
   write(text: string): void {
-    if (this.onlyFiles) return;
+    if (this.filesOnly) return;
     for (let at = 0; at < text.length; at += 1) if (text.charCodeAt(at) > 0x20) this.#visibleCharacters += 1;
     this.writeAuxiliary(text);
   }
 
   writeAuxiliary(text: string): void {
-    if (this.onlyFiles) return;
+    if (this.filesOnly) return;
     const allowed = text.slice(0, Math.max(0, this.#limits.characters));
     this.#limits.characters -= allowed.length;
     this.#pending += allowed;
@@ -198,7 +198,7 @@ class FileReaderContext implements ReaderContext {
   }
 
   async readEmbedded(bytes: Buffer): Promise<void> {
-    if (this.onlyFiles) return this.readFile(bytes);
+    if (this.filesOnly) return this.readFile(bytes);
     const type = sniffMediaType(bytes);
     if (MEDIA_TYPES.test(type)) this.reportPicture(bytes.length);
     else if (!type.startsWith('font/')) await this.readFile(bytes);

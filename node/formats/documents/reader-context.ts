@@ -24,13 +24,13 @@ export interface DocumentSink {
   /** Called with the media type of the document, and of each file in it. A file is not read if this returns false. */
   file?(type: string, depth: number, bytes: Uint8Array): unknown;
   /** Only the files in the document are of interest, so readers may skip its text. */
-  readonly onlyFiles?: boolean;
+  readonly filesOnly?: boolean;
 }
 
 /** The output and the limits for one file. */
 export interface ReaderContext {
   /** See `DocumentSink`. */
-  readonly onlyFiles: boolean;
+  readonly filesOnly: boolean;
   write(text: string): void;
   /** Text that even a scan has, such as properties, page headers and the prompts of a template. */
   writeAuxiliary(text: string): void;

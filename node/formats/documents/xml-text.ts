@@ -15,7 +15,7 @@ const BASE64_CHARACTERS_MIN = 200;
 
 export async function readXml(bytes: Buffer, context: ReaderContext): Promise<void> {
   const xml = decodePlainText(bytes, true);
-  if (!context.onlyFiles && isMisdecoded(bytes, xml)) context.reportUnreadable('unsupported');
+  if (!context.filesOnly && isMisdecoded(bytes, xml)) context.reportUnreadable('unsupported');
   const head = xml.slice(0, 4_096);
   const files: Buffer[] = [];
   const handler = OFFICE_ROOT.test(head)

@@ -1,7 +1,7 @@
 /** Checks at startup that each extension matches its configured hash and works without any permissions. */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { programOnlyArguments } from '#node/platform/config/permission-arguments.ts';
+import { sandboxNodeFlags } from '#node/platform/config/permission-arguments.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { formatSettingLocation } from '#node/platform/config/start-problem.ts';
@@ -13,7 +13,7 @@ const CHECK_TIMEOUT_MS = 20_000;
 /** Throws SettingsError, which names the line. */
 export function checkExtensions(settings: Settings): void {
   for (const [i, extension] of settings.extensions.entries()) {
-    const permissions = [...programOnlyArguments(), `--allow-fs-read=${extension.file}`];
+    const permissions = [...sandboxNodeFlags(), `--allow-fs-read=${extension.file}`];
     const args = [...permissions, CHECK_PROGRAM, JSON.stringify([extension])];
     const { status, stderr, error } = spawnSync(process.execPath, args, {
       encoding: 'utf8',

@@ -18,7 +18,7 @@ import type { Extension, ExtensionProfile } from './extension.ts';
 import { ExtensionError } from './extension-error.ts';
 
 const OID = /^[0-2](?:\.(?:0|[1-9]\d{0,15})){2,20}$/;
-const isFunction = z.custom((value) => typeof value === 'function', 'a function');
+const functionSchema = z.custom((value) => typeof value === 'function', 'a function');
 
 const schema = z.strictObject({
   version: z.literal(1),
@@ -30,8 +30,8 @@ const schema = z.strictObject({
         keyBytes: z.union([z.literal(16), z.literal(24), z.literal(32)]),
         nonceBytes: z.int().min(8).max(32),
         authenticated: z.boolean(),
-        encrypt: isFunction,
-        decrypt: isFunction,
+        encrypt: functionSchema,
+        decrypt: functionSchema,
       }),
     )
     .max(20)

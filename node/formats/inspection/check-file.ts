@@ -34,7 +34,7 @@ export async function checkFile(
     else files.push(file);
   }
   await readDocument(bytes, limits, {
-    onlyFiles: true,
+    filesOnly: true,
     text() {},
     message: collectFile,
     reportUnreadable(cause, type) {

@@ -35,16 +35,20 @@ export async function detectFiles(
         text.toString('latin1'),
       );
     },
-    unreadable(cause) {
+    reportUnreadable(cause) {
       hasUnknown ||= cause !== 'encrypted' && cause !== 'no-text';
     },
-    async file({ name, label, type, bytes }) {
+    async file({ name, declaredType, type, bytes }) {
       const { types = [''], unreadable } = isContainer(type)
         ? await read({ bytes, isText: false, depth: 0 }, { kind: 'detect' })
         : { types: [type], unreadable: [] };
       hasUnknown ||= unreadable.some((cause) => cause !== 'no-text');
       for (const detectedType of types)
-        files.push({ name: sanitizeLine(name).slice(-NAME_CHARACTERS_MAX), type: label, detectedType });
+        files.push({
+          name: sanitizeLine(name).slice(-NAME_CHARACTERS_MAX),
+          type: declaredType,
+          detectedType,
+        });
     },
   });
   return hasUnknown ? [...files, { name: '', type: '', detectedType: '' }] : files;

@@ -17,8 +17,8 @@ export function createBudgetedReader(port: DocumentPort, limits: DocumentLimits)
     const startMs = performance.now();
     const timeoutMs = Math.min(DOCUMENT_MS_MAX, remainingCpuMs);
     const response = await port({ task, bytes, isText, depth, limits, timeoutMs, waitMs });
-    remainingCpuMs -= response.tookMs;
-    waitMs = Math.max(0, waitMs - (performance.now() - startMs - response.tookMs));
+    remainingCpuMs -= response.cpuTimeMs;
+    waitMs = Math.max(0, waitMs - (performance.now() - startMs - response.cpuTimeMs));
     for (const name of ['unpackedBytes', 'files', 'characters'] as const)
       limits[name] = Math.min(limits[name], response.remainingLimits[name]);
     return response;

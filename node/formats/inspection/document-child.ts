@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import { z } from 'zod';
 import { COUNT_MAX, DETECTORS, patternKey, wordListKey } from '#domain/policy/content/content-query.ts';
 import { UNREADABLE_CAUSES } from '#domain/policy/content/inspection.ts';
-import { programOnlyArguments } from '#node/platform/config/permission-arguments.ts';
+import { sandboxNodeFlags } from '#node/platform/config/permission-arguments.ts';
 import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
 import { FILE_BYTES_MAX } from './limits.ts';
 import type { ContentSearch, DocumentRequest, DocumentResult } from './port.ts';
@@ -38,7 +38,7 @@ const EXIT_REASON_BY_SIGNAL: Partial<Record<NodeJS.Signals, ExitReason>> = {
 
 export interface DocumentChild {
   /** One request at a time. Never rejects. */
-  read(request: DocumentRequest): Promise<{ result: DocumentResult | ExitReason; tookMs: number }>;
+  read(request: DocumentRequest): Promise<{ result: DocumentResult | ExitReason; cpuTimeMs: number }>;
   /** False once it has ended, or if it has kept so much memory that the next document would have too little. */
   isReusable(): boolean;
   /** Resolves when it has exited. */
@@ -54,7 +54,7 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
     '--max-semi-space-size=8',
     '--disallow-code-generation-from-strings',
     '--no-warnings',
-    ...programOnlyArguments(),
+    ...sandboxNodeFlags(),
     program,
   ];
   // Detached, so that Ctrl-C does not kill it while a message is still being processed.
@@ -103,7 +103,7 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
   async function nextMessage(
     timeoutMs: number,
     waitMs: number,
-  ): Promise<{ message: unknown; tookMs: number }> {
+  ): Promise<{ message: unknown; cpuTimeMs: number }> {
     const usedMs = startCpuClock(child.pid);
     const timer = setTimeout(() => kill(usedMs() >= timeoutMs ? 'time' : 'starved'), timeoutMs + waitMs);
     const poll = setInterval(() => {
@@ -115,7 +115,7 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
     });
     clearTimeout(timer);
     clearInterval(poll);
-    return { message, tookMs: usedMs() };
+    return { message, cpuTimeMs: usedMs() };
   }
 
   if ((await nextMessage(STARTUP_TIMEOUT_MS, 0)).message !== 'ready') {
@@ -127,12 +127,12 @@ export async function startChild({ program, prefix, memoryMb }: ChildOptions): P
   preferForOomKill(child.pid);
   return {
     async read(request) {
-      if (exitReason) return { result: exitReason, tookMs: 0 };
+      if (exitReason) return { result: exitReason, cpuTimeMs: 0 };
       child.stdin?.write(encodeFrame(request));
-      const { message, tookMs } = await nextMessage(request.timeoutMs, request.waitMs);
+      const { message, cpuTimeMs } = await nextMessage(request.timeoutMs, request.waitMs);
       const result = exitReason ? null : validateResult(message, request);
       if (!result) kill('crash');
-      return { result: result ?? exitReason ?? 'crash', tookMs };
+      return { result: result ?? exitReason ?? 'crash', cpuTimeMs };
     },
     isReusable: () => exitReason === null && readResidentMb(child.pid) < memoryMb / 2,
     stop() {

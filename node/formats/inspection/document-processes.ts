@@ -85,14 +85,14 @@ export function createDocumentProcesses(options: Options = {}): DocumentProcesse
   ): Promise<DocumentResponse> {
     const child = reused ?? (await start());
     const waitMs = Math.max(0, deadlineMs - performance.now());
-    const { result, tookMs } = await child.read({ ...request, waitMs });
+    const { result, cpuTimeMs } = await child.read({ ...request, waitMs });
     if (child.isReusable())
       idle.set(
         child,
         setTimeout(() => void retire(child), idleMs),
       );
     else await retire(child);
-    if (typeof result !== 'string') return { ...result, tookMs };
+    if (typeof result !== 'string') return { ...result, cpuTimeMs };
     // An earlier document may have caused the failure, so retry in a new process.
     if (reused && result !== 'time' && result !== 'starved' && !isStopped)
       return readWith(undefined, request, deadlineMs);
@@ -102,7 +102,7 @@ export function createDocumentProcesses(options: Options = {}): DocumentProcesse
     return {
       unreadable: [result === 'crash' ? 'damaged' : 'too-large'],
       remainingLimits: request.limits,
-      tookMs,
+      cpuTimeMs,
     };
   }
 

@@ -114,7 +114,7 @@ async function readInto(
       await readDocument(file, limits, { text: sink.write, reportUnreadable, message }, level);
       sink.end();
     },
-    unreadable: reportUnreadable,
+    reportUnreadable,
     reportUnknownCharset: () => reportUnreadable('unsupported'),
   };
   if (isText) await reader.text(new TextDecoder().decode(bytes), []);

@@ -9,7 +9,7 @@ import {
   type ContentQuery,
   type CountKey,
 } from '#domain/policy/content/content-query.ts';
-import type { Inspection, Place, PlacedQuery, UnreadableCause } from '#domain/policy/content/inspection.ts';
+import type { Inspection, Place, ScopedQuery, UnreadableCause } from '#domain/policy/content/inspection.ts';
 import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 import { createBudgetedReader } from './document-budget.ts';
 import { createMessageLimits } from './limits.ts';
@@ -25,20 +25,20 @@ const matchers = new WeakMap<ContentQuery, ContentMatcher>();
 export async function inspectMessage(
   octets: Octets,
   entity: MimeEntity,
-  queries: readonly PlacedQuery[],
+  queries: readonly ScopedQuery[],
   { documents }: { readonly documents: DocumentPort },
 ): Promise<Inspection[]> {
   const tallies: QueryTally[] = [];
-  const results = new Map<PlacedQuery, () => Inspection>();
+  const results = new Map<ScopedQuery, () => Inspection>();
   // A value counts in the first place that has it, so only queries with the same places can share a search.
-  for (const group of Map.groupBy(queries, (placedQuery) => placedQuery.in.toSorted().join()).values()) {
-    const { query, splitCounts } = combineQueries(group.map((placedQuery) => placedQuery.query));
+  for (const group of Map.groupBy(queries, (scopedQuery) => scopedQuery.in.toSorted().join()).values()) {
+    const { query, splitCounts } = combineQueries(group.map((scopedQuery) => scopedQuery.query));
     const matcher = matchers.get(query) ?? (await loadContentMatcher(query));
     matchers.set(query, matcher);
     const tally = new QueryTally({ query, in: group[0]!.in }, matcher);
     tallies.push(tally);
-    for (const [i, placedQuery] of group.entries())
-      results.set(placedQuery, () => tally.result((counts) => splitCounts(i, counts)));
+    for (const [i, scopedQuery] of group.entries())
+      results.set(scopedQuery, () => tally.result((counts) => splitCounts(i, counts)));
   }
   const limits = createMessageLimits();
   const read = createBudgetedReader(documents, limits);
@@ -46,7 +46,7 @@ export async function inspectMessage(
 
   const findTallies = (places: readonly Place[]): (readonly [QueryTally, Place])[] =>
     tallies.flatMap((tally) => {
-      const place = places.find((candidate) => tally.placedQuery.in.includes(candidate));
+      const place = places.find((candidate) => tally.scopedQuery.in.includes(candidate));
       return place ? [[tally, place] as const] : [];
     });
 
@@ -56,12 +56,12 @@ export async function inspectMessage(
   ): Promise<void> {
     const targets = findTallies(places);
     if (targets.length === 0) return;
-    const searches = targets.map(([tally]) => ({ query: tally.placedQuery.query, found: tally.found() }));
+    const searches = targets.map(([tally]) => ({ query: tally.scopedQuery.query, found: tally.found() }));
     const { matches, unreadable } = await read(document, { kind: 'count', searches });
     for (const [i, [tally, place]] of targets.entries()) {
       const match = matches?.[i];
       if (match) tally.add(place, match.counts, match.found);
-      for (const cause of unreadable) tally.unreadable(place, cause);
+      for (const cause of unreadable) tally.reportUnreadable(place, cause);
     }
   }
 
@@ -83,18 +83,18 @@ export async function inspectMessage(
     document,
     longText: document,
     reportUnknownCharset(places) {
-      this.unreadable('unsupported', places);
+      this.reportUnreadable('unsupported', places);
     },
-    unreadable(cause, places) {
-      for (const [tally, place] of findTallies(places)) tally.unreadable(place, cause);
+    reportUnreadable(cause, places) {
+      for (const [tally, place] of findTallies(places)) tally.reportUnreadable(place, cause);
     },
   });
-  return queries.map((placedQuery) => results.get(placedQuery)!());
+  return queries.map((scopedQuery) => results.get(scopedQuery)!());
 }
 
 /** The result of one query so far. A value counts once, in the first place that has it. */
 class QueryTally {
-  readonly placedQuery: PlacedQuery;
+  readonly scopedQuery: ScopedQuery;
   readonly #matcher: ContentMatcher;
   readonly #counts: Record<Place, Partial<Record<CountKey, number>>> = {
     subject: {},
@@ -106,8 +106,8 @@ class QueryTally {
   /** Consecutive texts in one place share a scan. */
   #openScan: { readonly place: Place; readonly scan: ContentScan } | null = null;
 
-  constructor(placedQuery: PlacedQuery, matcher: ContentMatcher) {
-    this.placedQuery = placedQuery;
+  constructor(scopedQuery: ScopedQuery, matcher: ContentMatcher) {
+    this.scopedQuery = scopedQuery;
     this.#matcher = matcher;
   }
 
@@ -131,7 +131,7 @@ class QueryTally {
     this.#found = found;
   }
 
-  unreadable(place: Place, cause: UnreadableCause): void {
+  reportUnreadable(place: Place, cause: UnreadableCause): void {
     if (!this.#unreadable.some((entry) => entry.place === place && entry.cause === cause))
       this.#unreadable.push({ place, cause });
   }

@@ -47,7 +47,7 @@ import {
   unfoldLines,
 } from './embedded-files.ts';
 import { FILE_BYTES_MAX } from './limits.ts';
-import { isSmallPicture } from './small-picture.ts';
+import { isSmallImage } from './small-image.ts';
 
 /** Where a part is: subject, body or attachments. There are several if this is unknown, as for ciphertext. */
 type Places = readonly Place[];
@@ -55,7 +55,7 @@ type Places = readonly Place[];
 interface FoundFile {
   readonly name: string;
   /** The declared media type; empty if there is none. */
-  readonly label: string;
+  readonly declaredType: string;
   /** The media type detected from its first bytes. */
   readonly type: string;
   readonly bytes: Buffer;
@@ -69,7 +69,7 @@ export interface PartReader {
   document(bytes: Buffer, depth: number, places: Places): Promise<void> | void;
   /** Receives text that is too long to decode in a worker thread, wrapped in a MIME message. */
   longText?(message: Buffer, depth: number, places: Places): Promise<void> | void;
-  unreadable(cause: UnreadableCause, places: Places): void;
+  reportUnreadable(cause: UnreadableCause, places: Places): void;
   /** A text may have been misread. Unlike an unreadable part, it hides no file. */
   reportUnknownCharset(places: Places): void;
   /** Called for each attachment, before it is read. */
@@ -92,7 +92,7 @@ interface Content {
   /** `inline`: a file that is shown in the text. `layer`: a wrapper of the message itself. */
   readonly role: 'body' | 'attachment' | 'inline' | 'layer';
   readonly name?: string;
-  readonly label?: MimeEntity['contentType'];
+  readonly declaredType?: MimeEntity['contentType'];
 }
 
 const ATTACHMENTS: Places = ['attachments'];
@@ -125,8 +125,8 @@ export const readArchivedMessage = (bytes: Uint8Array, depth: number, reader: Pa
 async function readMessageBytes(bytes: Uint8Array, context: PartContext): Promise<void> {
   const octets = toOctets(bytes);
   const parsed = parseMime(octets);
-  if (parsed.kind === 'failed') context.reader.unreadable('too-large', possiblePlaces(context));
-  else await readMessage(octets, parsed.mail, context);
+  if (parsed.kind === 'failed') context.reader.reportUnreadable('too-large', possiblePlaces(context));
+  else await readMessage(octets, parsed.value, context);
 }
 
 async function readMessage(octets: Octets, entity: MimeEntity, context: PartContext): Promise<void> {
@@ -183,7 +183,7 @@ async function readEntity(
   parent: MimeEntity | null,
   context: PartContext,
 ): Promise<void> {
-  const { contentType: label, children, header } = entity;
+  const { contentType: declaredType, children, header } = entity;
   const name = decodeFileName(entity, context);
   if (header.malformed.length > 0)
     await context.reader.text(
@@ -191,11 +191,16 @@ async function readEntity(
       bodyPlaces(context),
     );
   await readFields(entity, /^content-description$/, ATTACHMENTS, context);
-  if (children.length > 0 && label.value.startsWith('multipart/'))
+  if (children.length > 0 && declaredType.value.startsWith('multipart/'))
     return readMultipart(octets, entity, context);
   if (children[0]) {
     await context.reader.text(name, ATTACHMENTS);
-    await context.reader.file?.({ name, label: label.value, type: 'message/rfc822', bytes: Buffer.alloc(0) });
+    await context.reader.file?.({
+      name,
+      declaredType: declaredType.value,
+      type: 'message/rfc822',
+      bytes: Buffer.alloc(0),
+    });
     return readMessage(octets, children[0], { ...context, isAttached: true });
   }
   const role = classifyPart(entity, parent, context);
@@ -204,11 +209,12 @@ async function readEntity(
   const bytes = readBounded(decodedBody(octets, entity));
   if (bytes === null) {
     await context.reader.text(name, ATTACHMENTS);
-    return context.reader.unreadable('too-large', places);
+    return context.reader.reportUnreadable('too-large', places);
   }
   if (isProtocolPart(entity, parent) && isSignature(bytes)) return;
-  if (isOpaque(entity, bytes) || hasUnknownEncoding(entity)) context.reader.unreadable('unsupported', places);
-  await readContent({ bytes, role, name, label }, context);
+  if (isOpaque(entity, bytes) || hasUnknownEncoding(entity))
+    context.reader.reportUnreadable('unsupported', places);
+  await readContent({ bytes, role, name, declaredType }, context);
 }
 
 /** A multipart without parts is plain text, unless it has parts in a form that only some clients decode. */
@@ -247,7 +253,7 @@ function classifyPart(
 
 async function readMultipart(octets: Octets, entity: MimeEntity, context: PartContext): Promise<void> {
   for (const child of entity.children) await readEntity(octets, child, entity, context);
-  if (hasPartInEpilogue(octets, entity)) context.reader.unreadable('damaged', possiblePlaces(context));
+  if (hasPartInEpilogue(octets, entity)) context.reader.reportUnreadable('damaged', possiblePlaces(context));
   // No client shows the preamble and the epilogue, but they are sent.
   for (const [start, end] of [
     [entity.bodyStart, entity.preambleEnd],
@@ -255,7 +261,7 @@ async function readMultipart(octets: Octets, entity: MimeEntity, context: PartCo
   ] as const) {
     if (end - start <= 2) continue;
     const bytes = readBounded(octets.chunks(start, end));
-    if (bytes === null) context.reader.unreadable('too-large', possiblePlaces(context));
+    if (bytes === null) context.reader.reportUnreadable('too-large', possiblePlaces(context));
     else await readText({ bytes, role: 'body' }, false, context);
   }
 }
@@ -281,34 +287,36 @@ function splitCamelCase(name: string): string {
 const STRAY_BYTES_MAX = 1024;
 
 async function readContent(content: Content, context: PartContext): Promise<void> {
-  const { bytes, role, name = '', label } = content;
+  const { bytes, role, name = '', declaredType } = content;
   const { reader } = context;
   const places = role === 'attachment' || role === 'inline' ? ATTACHMENTS : possiblePlaces(context);
   if (!isSearched(role === 'inline' ? possiblePlaces(context) : places, context)) return;
   if (role !== 'layer') await reader.text(splitCamelCase(name), ATTACHMENTS);
   if (bytes.length === 0) return;
   reader.limits.files -= 1;
-  if (reader.limits.files < 0) return reader.unreadable('too-large', places);
-  if (context.depth > reader.limits.depthMax) return reader.unreadable('too-deep', places);
+  if (reader.limits.files < 0) return reader.reportUnreadable('too-large', places);
+  if (context.depth > reader.limits.depthMax) return reader.reportUnreadable('too-deep', places);
   const type = sniffMediaType(bytes);
   if (role === 'body') {
-    await readText(content, /html/.test(label?.value ?? ''), context);
-    const isStray = type === 'application/octet-stream' && bytes.length <= STRAY_BYTES_MAX;
-    if (isStray || /^text\/|xml$|pgp/.test(type)) return;
+    await readText(content, /html/.test(declaredType?.value ?? ''), context);
+    const isShortBinary = type === 'application/octet-stream' && bytes.length <= STRAY_BYTES_MAX;
+    if (isShortBinary || /^text\/|xml$|pgp/.test(type)) return;
   }
   if (role === 'inline' && /^image\/(?!svg)/.test(type))
-    return isSmallPicture(bytes, type) ? undefined : reader.unreadable('no-text', possiblePlaces(context));
+    return isSmallImage(bytes, type)
+      ? undefined
+      : reader.reportUnreadable('no-text', possiblePlaces(context));
   const cms = cmsKindFromPrefix(bytes);
   const isWrapper = cms !== 'opaque' || /pgp|tnef/.test(type);
   const isFile = role !== 'layer' || !isWrapper;
-  if (isFile) await reader.file?.({ name, label: label?.value ?? '', type, bytes });
+  if (isFile) await reader.file?.({ name, declaredType: declaredType?.value ?? '', type, bytes });
   if (cms === 'signed' || cms === 'compressed') return readCms(content, cms, nestedContext(context, isFile));
   if (type === 'application/vnd.ms-tnef') return readWinmail(bytes, nestedContext(context, isFile));
   if (cms === 'encrypted' || type === 'application/pgp-encrypted')
     return readCiphertext(content, places, context);
   if (
     type === 'message/rfc822' ||
-    (type === 'text/plain' && /^message\/(?:rfc822|global)$/.test(label?.value ?? ''))
+    (type === 'text/plain' && /^message\/(?:rfc822|global)$/.test(declaredType?.value ?? ''))
   )
     return readMessageBytes(bytes, nestedContext(context, true));
   if (type === 'text/plain' || type === 'text/html')
@@ -316,10 +324,10 @@ async function readContent(content: Content, context: PartContext): Promise<void
       ...context,
       isAttached: context.isAttached || role !== 'layer',
     });
-  if (/^image\/(?:png|jpeg|gif)$/.test(type)) return reader.unreadable('no-text', places);
+  if (/^image\/(?:png|jpeg|gif)$/.test(type)) return reader.reportUnreadable('no-text', places);
   // The document reader does not get the Content-Type, and XML often lacks a declaration of its own.
-  if (isMarkup(type) && label?.parameters.has('charset') && !readDeclaredCharset(bytes, true)) {
-    const charset = label.parameters.get('charset') ?? '';
+  if (isMarkup(type) && declaredType?.parameters.has('charset') && !readDeclaredCharset(bytes, true)) {
+    const charset = declaredType.parameters.get('charset') ?? '';
     if (/utf-?7|2022/i.test(charset) || !isDecodable(charset, bytes)) reader.reportUnknownCharset(places);
   }
   await reader.document(bytes, context.depth, places);
@@ -327,9 +335,9 @@ async function readContent(content: Content, context: PartContext): Promise<void
 
 /** Readable text may follow an armoured message. */
 async function readCiphertext({ bytes }: Content, places: Places, { reader }: PartContext): Promise<void> {
-  if (!bytes.subarray(0, 100).includes('-----BEGIN PGP')) return reader.unreadable('encrypted', places);
+  if (!bytes.subarray(0, 100).includes('-----BEGIN PGP')) return reader.reportUnreadable('encrypted', places);
   const { text, unreadable = 'encrypted' } = extractEncodedFiles(decodePlainText(bytes));
-  reader.unreadable(unreadable, places);
+  reader.reportUnreadable(unreadable, places);
   await reader.text(text.slice(text.indexOf('-----END PGP') + 1), places);
 }
 
@@ -348,7 +356,7 @@ async function readCms(
       ? readMessageBytes(inner, context)
       : readContent({ bytes: asBuffer(inner), role }, context);
   // A detached signature or a list of certificates has no content.
-  if (kind !== 'signed' || !/\.p7[bcs]$/i.test(name)) reader.unreadable(inner, possiblePlaces(context));
+  if (kind !== 'signed' || !/\.p7[bcs]$/i.test(name)) reader.reportUnreadable(inner, possiblePlaces(context));
 }
 
 async function inflateCms(bytes: Buffer, limits: DocumentLimits): Promise<Buffer | UnreadableCause> {
@@ -368,10 +376,11 @@ async function readWinmail(bytes: Buffer, context: PartContext): Promise<void> {
   try {
     message = readTnef(bytes, context.tnef);
   } catch (error) {
-    if (error instanceof TnefError) return context.reader.unreadable('damaged', possiblePlaces(context));
+    if (error instanceof TnefError)
+      return context.reader.reportUnreadable('damaged', possiblePlaces(context));
     throw error;
   }
-  if (message.unconverted.length > 0) context.reader.unreadable('unsupported', possiblePlaces(context));
+  if (message.unconverted.length > 0) context.reader.reportUnreadable('unsupported', possiblePlaces(context));
   await readOutlookMessage(message, context);
 }
 
@@ -397,8 +406,12 @@ async function readOutlookMessage(message: OutlookMessage, context: PartContext)
 
 const TEXT_BYTES_MAX = 1024 * 1024;
 
-async function readText({ bytes, label }: Content, isHtml: boolean, context: PartContext): Promise<void> {
-  const parameter = (name: string): string => label?.parameters.get(name)?.toLowerCase() ?? '';
+async function readText(
+  { bytes, declaredType }: Content,
+  isHtml: boolean,
+  context: PartContext,
+): Promise<void> {
+  const parameter = (name: string): string => declaredType?.parameters.get(name)?.toLowerCase() ?? '';
   const charset = parameter('charset');
   const hasSoftLineBreaks = parameter('delsp') === 'yes'; // RFC 3676 §4.2: a line break may be inside a word.
   const useDeclaredCharset = isPlausibleCharset(charset, bytes);
@@ -426,7 +439,7 @@ async function readText({ bytes, label }: Content, isHtml: boolean, context: Par
   const text = hasSoftLineBreaks ? decode(bytes).replace(/ \r?\n/g, '') : decode(bytes);
   // The type was recognised by the beginning alone. Runs of NUL padding are ignored.
   if (text.length > STRAY_BYTES_MAX && isBinary(text) && isBinary(text.replace(/\0{16,}/g, '')))
-    context.reader.unreadable('unsupported', possiblePlaces(context));
+    context.reader.reportUnreadable('unsupported', possiblePlaces(context));
   await readSeparated(extractEncodedFiles(text), 'attachment', context);
 }
 
@@ -436,7 +449,7 @@ async function readSeparated(
   context: PartContext,
 ): Promise<void> {
   await context.reader.text(content.text, bodyPlaces(context));
-  if (content.unreadable) context.reader.unreadable(content.unreadable, possiblePlaces(context));
+  if (content.unreadable) context.reader.reportUnreadable(content.unreadable, possiblePlaces(context));
   for (const html of content.html ?? []) await readHtml(html, context);
   for (const file of content.files) await readContent({ ...file, role }, nestedContext(context, false));
 }

@@ -50,7 +50,7 @@ export interface DocumentResult {
 
 export interface DocumentResponse extends DocumentResult {
   /** The processor time. */
-  readonly tookMs: number;
+  readonly cpuTimeMs: number;
 }
 
 /** Rejects with the code `unavailable` if no process can be started or is free in time, or if the host is overloaded. */

@@ -13,7 +13,7 @@ import { formatSize } from '#domain/partners/notices/date-format.ts';
 import { deduplicateNames, sanitizeAttachmentName } from '#domain/partners/pdf/attachment-name.ts';
 import type { MessageContent } from '#domain/partners/pdf/message-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
-import type { MailBody } from './mail-body.ts';
+import type { MessageBody } from './message-body.ts';
 import type { PdfRequest } from './port.ts';
 import type { PdfFile } from './write/pdf-file.ts';
 import { name, type PdfRef } from './write/values.ts';
@@ -120,13 +120,13 @@ const LISTED_NAMES_MAX = 12;
 export function collectAttachedFiles(
   request: Pick<PdfRequest, 'octets' | 'entity' | 'attachOriginal'>,
   content: MessageContent,
-  body: Pick<MailBody, 'shownPictures' | 'truncatedTexts'>,
+  body: Pick<MessageBody, 'displayedImages' | 'truncatedTexts'>,
   labels: PdfLabels,
 ): AttachedFile[] {
   const { octets, entity } = request;
   const attachedParts = new Set(content.attachments.map((attachment) => attachment.entity));
-  const undisplayedImages = [...content.pictures.values()].filter(
-    (part) => !attachedParts.has(part) && !body.shownPictures.has(part),
+  const undisplayedImages = [...content.inlineImages.values()].filter(
+    (part) => !attachedParts.has(part) && !body.displayedImages.has(part),
   );
   const files = [
     ...content.attachments.map((attachment) =>

@@ -7,14 +7,14 @@ import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 
 /** Its attachments are listed in the outer message's heading. */
 export function buildForwardedRows(
-  { heading }: MessageContent,
+  { headers }: MessageContent,
   language: Language,
   labels: PdfLabels,
 ): [string, string][] {
   return [
-    [labels.from, heading.from],
-    [labels.to, heading.to],
-    [labels.cc, heading.cc],
-    [labels.date, heading.date === '' ? '' : formatDateField(heading.date, language)],
+    [labels.from, headers.from],
+    [labels.to, headers.to],
+    [labels.cc, headers.cc],
+    [labels.date, headers.date === '' ? '' : formatDateField(headers.date, language)],
   ];
 }

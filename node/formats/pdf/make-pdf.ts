@@ -26,7 +26,7 @@ import { createLayoutContext } from './layout/block.ts';
 import { contentHeight, contentWidth, PAGES_MAX, type PageFlow } from './layout/page-flow.ts';
 import { gapStrip, type LayoutContext } from './layout/strip.ts';
 import { BODY_STYLE, GREY, paragraph, textRun } from './layout/styles.ts';
-import { buildMailBody, type MailBody } from './mail-body.ts';
+import { buildMessageBody, type MessageBody } from './message-body.ts';
 import { PAGE_FORMATS } from './page-formats.ts';
 import type { PdfRequest, PdfResult } from './port.ts';
 import {
@@ -88,7 +88,7 @@ const typefaces = new TypefaceCache();
 /** The message's pages from another renderer. */
 export interface PrintedBody {
   /** The list of links, and the images that the pages show. */
-  readonly body: MailBody;
+  readonly body: MessageBody;
   readonly pages: ImportedPages;
   /** Indexed by link number. */
   readonly linkUrls: readonly (string | null)[];
@@ -100,7 +100,7 @@ export interface PrintedBody {
 
 export function makePdf(request: PdfRequest, printed: PrintedBody | null = null): PdfResult {
   const { reply } = request;
-  if (reply !== null && !BUTTON_URL.test(reply.address)) throw new Error('reply link is not https');
+  if (reply !== null && !BUTTON_URL.test(reply.url)) throw new Error('reply link is not https');
   const security = createPdfSecurity(request.algorithm, request.password);
   return 'refused' in security
     ? security
@@ -108,28 +108,32 @@ export function makePdf(request: PdfRequest, printed: PrintedBody | null = null)
 }
 
 /** The shared inputs of the cover, heading and last page. */
-function createPageStyle({ template, language, recipient, reply }: PdfRequest, { heading }: MessageContent) {
+function createPageStyle({ template, language, recipient, reply }: PdfRequest, { headers }: MessageContent) {
   const format = PAGE_FORMATS[template.page];
   const labels = PDF_LABELS[language];
   const values: TextValues = {
     company: template.company,
-    sender: heading.from,
+    sender: headers.from,
     recipient,
-    subject: heading.subject || labels.noSubject,
-    date: heading.date === '' ? '' : formatDateField(heading.date, language),
+    subject: headers.subject || labels.noSubject,
+    date: headers.date === '' ? '' : formatDateField(headers.date, language),
     until: reply === null ? '' : formatDay(reply.untilMs - DAY_MS, language),
   };
   return { template, format, labels, values, context: createLayoutContext(typefaces, contentHeight(format)) };
 }
 
 /** The height of the message's heading, in points. */
-export function messageHeadingHeight(request: PdfRequest, content: MessageContent, body: MailBody): number {
+export function messageHeadingHeight(
+  request: PdfRequest,
+  content: MessageContent,
+  body: MessageBody,
+): number {
   const pageStyle = createPageStyle(request, content);
   const attachmentList = formatFileList(
     collectAttachedFiles(request, content, body, pageStyle.labels),
     request,
   );
-  return headingHeight(pageStyle, content.heading, attachmentList);
+  return headingHeight(pageStyle, content.headers, attachmentList);
 }
 
 function* generateChunks(
@@ -139,16 +143,16 @@ function* generateChunks(
 ): Generator<Uint8Array> {
   const { language, reply, octets } = request;
   const content = extractMessageContent(request.entity);
-  const { heading } = content;
+  const { headers } = content;
   const pageStyle = createPageStyle(request, content);
   const { format, labels, values } = pageStyle;
   const file = new PdfFile(security);
   const document = new PdfDocument(file, format);
   const pages = { document, ...pageStyle };
   const contentSize = { width: contentWidth(format), height: contentHeight(format) };
-  const body = printed?.body ?? buildMailBody(octets, content, { labels, language, ...contentSize });
+  const body = printed?.body ?? buildMessageBody(octets, content, { labels, language, ...contentSize });
   const attached = collectAttachedFiles(request, content, body, labels);
-  drawCoverPage(pages, heading, request);
+  drawCoverPage(pages, headers, request);
   // The list shares the last page, if there is one, rather than start a page of its own.
   const links = reply === null ? body.links : [];
   const isComplete = placeMessage(
@@ -173,7 +177,7 @@ function* generateChunks(
   const allFiles = texts.length === 0 ? attached : withDistinctNames([...attached, ...texts]);
   for (const item of allFiles) specifications.set(item.name, yield* writeAttachment(file, item));
   yield* document.finish(
-    { title: values.subject, author: stripBidiControls(heading.from), language, createdMs: request.nowMs },
+    { title: values.subject, author: stripBidiControls(headers.from), language, createdMs: request.nowMs },
     specifications,
   );
 }
@@ -181,7 +185,7 @@ function* generateChunks(
 interface MessageToPlace {
   readonly entity: MimeEntity;
   readonly content: MessageContent;
-  readonly body: MailBody;
+  readonly body: MessageBody;
   readonly attachmentList: string;
   readonly printed: PrintedBody | null;
   readonly links: readonly Block[];
@@ -190,12 +194,12 @@ interface MessageToPlace {
 /** Returns false if the message was truncated, and adds a note that says so. */
 function placeMessage(
   pages: TemplatePages & { readonly document: PdfDocument },
-  mail: MessageToPlace,
+  message: MessageToPlace,
   file: PdfFile,
 ): boolean {
   const { document, context, format, labels } = pages;
-  const { entity, content, body, attachmentList, printed, links } = mail;
-  const node = drawMessageHeading(pages, content.heading, attachmentList);
+  const { entity, content, body, attachmentList, printed, links } = message;
+  const node = drawMessageHeading(pages, content.headers, attachmentList);
   const first = document.flow.painters.length - 1;
   const note = (text: string) => paragraph([textRun(text, { ...BODY_STYLE, italic: true, colour: GREY })]);
   let isComplete = body.truncatedTexts.length === 0;

@@ -8,10 +8,10 @@ import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { PdfTemplate } from '#domain/partners/pdf/template.ts';
-import type { PdfAlgorithm, SecurityRefusal } from '#node/formats/crypto/pdf/security.ts';
+import type { PasswordProblem, PdfAlgorithm } from '#node/formats/crypto/pdf/security.ts';
 
 export interface PdfButton {
-  readonly address: string;
+  readonly url: string;
   readonly untilMs: number;
   /** The link opens the message itself, not just a reply form. */
   readonly opensMessage?: true;
@@ -31,7 +31,7 @@ export interface PdfRequest {
   /** An HTTPS link, or null for no button, as in a partner's copy of their own reply. */
   readonly reply: PdfButton | null;
   /** The link to attachments that are in webmail instead, and whether the PDF's password opens them. */
-  readonly files?: { readonly address: string; readonly hasSamePassword: boolean } | undefined;
+  readonly files?: { readonly url: string; readonly hasSamePassword: boolean } | undefined;
   /** This is the partner's copy of their own reply from the portal. */
   readonly isOwnCopy?: boolean;
   /** Also attach the original message. */
@@ -46,4 +46,4 @@ export type PdfResult =
       readonly fallbackReason: string | null;
     }
   /** The password cannot be used; a new one is needed. */
-  | { readonly refused: SecurityRefusal };
+  | { readonly refused: PasswordProblem };

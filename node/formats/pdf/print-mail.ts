@@ -22,7 +22,7 @@ import { buildForwardedRows } from './forwarded-rows.ts';
 import {
   renderHeadingHtml,
   renderImageHtml,
-  renderRemarkHtml,
+  renderPlaceholderHtml,
   renderTableHtml,
   renderTextHtml,
   sanitizeForBrowser,
@@ -30,14 +30,9 @@ import {
 import { LinkNotes } from './html/link-notes.ts';
 import { buildInvitationRows } from './invitation.ts';
 import { contentHeight } from './layout/page-flow.ts';
-import { linkList, type MailBody } from './mail-body.ts';
-import {
-  imagePlaceholder,
-  PICTURES_MAX,
-  readPictureBytes,
-  TOTAL_PICTURE_BYTES_MAX,
-} from './mail-pictures.ts';
 import { makePdf, messageHeadingHeight } from './make-pdf.ts';
+import { linkList, type MessageBody } from './message-body.ts';
+import { imagePlaceholder, PICTURES_MAX, readImageBytes, TOTAL_PICTURE_BYTES_MAX } from './message-images.ts';
 import { PAGE_FORMATS } from './page-formats.ts';
 import type { PdfRequest, PdfResult } from './port.ts';
 
@@ -49,7 +44,7 @@ const HEADING_RATIO_MAX = 0.5;
 interface PrintableBody {
   readonly html: string;
   readonly pictures: readonly PrintPicture[];
-  readonly body: MailBody;
+  readonly body: MessageBody;
   readonly linkUrls: readonly (string | null)[];
 }
 
@@ -99,7 +94,7 @@ const isHtml = (entity: MimeEntity): boolean => entity.contentType.value === 'te
 /** Includes forwarded messages. */
 const containsHtml = ({ displayed }: MessageContent): boolean =>
   displayed.some((part) =>
-    part.kind === 'mail' ? containsHtml(part.content) : part.kind === 'text' && isHtml(part.entity),
+    part.kind === 'message' ? containsHtml(part.content) : part.kind === 'text' && isHtml(part.entity),
   );
 
 function buildPrintableBody(octets: Octets, content: MessageContent, language: Language): PrintableBody {
@@ -109,7 +104,7 @@ function buildPrintableBody(octets: Octets, content: MessageContent, language: L
   const truncatedTexts: MimeEntity[] = [];
   const pictures = new PagePictures(octets);
 
-  function renderText(entity: MimeEntity, byId: MessageContent['pictures']): string {
+  function renderText(entity: MimeEntity, byId: MessageContent['inlineImages']): string {
     const { text, isTruncated } = readPartText(octets, entity);
     const rendered = isHtml(entity)
       ? sanitizeForBrowser(text, {
@@ -123,15 +118,15 @@ function buildPrintableBody(octets: Octets, content: MessageContent, language: L
     return rendered.html;
   }
 
-  function renderSections(mail: MessageContent): string[] {
+  function renderSections(message: MessageContent): string[] {
     const sections: string[] = [];
-    for (const part of mail.displayed) {
-      if (part.kind === 'text') sections.push(renderText(part.entity, mail.pictures));
+    for (const part of message.displayed) {
+      if (part.kind === 'text') sections.push(renderText(part.entity, message.inlineImages));
       else if (part.kind === 'invitation') {
         const rows = buildInvitationRows(readPartText(octets, part.entity).text, language, labels);
         if (rows.length > 0) sections.push(renderTableHtml(rows));
-      } else if (part.kind === 'mail') {
-        const title = part.content.heading.subject || labels.noSubject;
+      } else if (part.kind === 'message') {
+        const title = part.content.headers.subject || labels.noSubject;
         const rows = buildForwardedRows(part.content, language, labels);
         sections.push(
           renderHeadingHtml(labels.forwarded, title) + renderTableHtml(rows),
@@ -141,7 +136,7 @@ function buildPrintableBody(octets: Octets, content: MessageContent, language: L
         const url = pictures.urlForPart(part.entity);
         sections.push(
           url === null
-            ? renderRemarkHtml(imagePlaceholder(part.entity, '', labels))
+            ? renderPlaceholderHtml(imagePlaceholder(part.entity, '', labels))
             : renderImageHtml(url, getFileName(part.entity)),
         );
       }
@@ -153,7 +148,7 @@ function buildPrintableBody(octets: Octets, content: MessageContent, language: L
   const body = {
     blocks: [],
     links: linkList(links.targets, labels),
-    shownPictures: pictures.shown,
+    displayedImages: pictures.shown,
     truncatedTexts,
   };
   return { html, pictures: pictures.all, body, linkUrls };
@@ -172,7 +167,7 @@ class PagePictures {
     this.#octets = octets;
   }
 
-  resolveUrl(source: string, byId: MessageContent['pictures']): string | null {
+  resolveUrl(source: string, byId: MessageContent['inlineImages']): string | null {
     const entity = findPartByCid(source, byId);
     return entity === undefined ? null : this.urlForPart(entity);
   }
@@ -184,7 +179,7 @@ class PagePictures {
   #register(entity: MimeEntity): string | null {
     const type = entity.contentType.value;
     if (!PICTURE_TYPE.test(type) || this.all.length >= PICTURES_MAX) return null;
-    const octets = readPictureBytes(this.#octets, entity);
+    const octets = readImageBytes(this.#octets, entity);
     if (octets === null || this.#sizeBytes + octets.length > TOTAL_PICTURE_BYTES_MAX) return null;
     this.#sizeBytes += octets.length;
     this.shown.add(entity);

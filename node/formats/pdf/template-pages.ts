@@ -1,6 +1,6 @@
 /** Lays out our own parts of the PDF: the template's cover and last page, the message heading and the page footers. */
 import { Buffer } from 'node:buffer';
-import type { MessageHeading } from '#domain/partners/pdf/message-content.ts';
+import type { MessageHeaders } from '#domain/partners/pdf/message-content.ts';
 import { isStandardCover, type PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 import { fillText, type PdfTemplate, type TextValues } from '#domain/partners/pdf/template.ts';
 import {
@@ -47,7 +47,7 @@ export interface TemplatePages {
 /** `isOwnCopy`: the reader wrote the message, so no reply is expected. */
 export function drawCoverPage(
   pages: TemplatePages,
-  heading: MessageHeading,
+  headers: MessageHeaders,
   { isOwnCopy = false, files }: Pick<PdfRequest, 'isOwnCopy' | 'files'> = {},
 ): void {
   const { document, template, labels, values } = pages;
@@ -72,8 +72,8 @@ export function drawCoverPage(
     { kind: 'rule', colour: LIGHT_GREY, width: 1 },
     gap(10),
     headingTable([
-      [labels.from, heading.from],
-      [labels.to, isOwnCopy ? heading.to : values.recipient],
+      [labels.from, headers.from],
+      [labels.to, isOwnCopy ? headers.to : values.recipient],
       [labels.date, values.date],
     ]),
   ];
@@ -85,7 +85,7 @@ export function drawCoverPage(
       gapStrip(14),
       ...layOut(toParagraphs(labels.linkedFiles[files.hasSamePassword ? 'text' : 'codeText'])),
       gapStrip(12),
-      buttonStrip(pages, node, labels.linkedFiles.button, files.address),
+      buttonStrip(pages, node, labels.linkedFiles.button, files.url),
     ]);
   if (footerLines(pages).length > FOOTER_LINES_MAX)
     document.flow.place([gapStrip(18), ...layOut([footerParagraph(pages)])]);
@@ -97,7 +97,7 @@ const HEADING_GAP = 12;
 /** Starts a new page with the subject and addresses. `attachmentList` names the attachments. */
 export function drawMessageHeading(
   pages: TemplatePages,
-  heading: MessageHeading,
+  headers: MessageHeaders,
   attachmentList: string,
 ): StructureNode {
   const { document, values, format, context } = pages;
@@ -109,7 +109,7 @@ export function drawMessageHeading(
     y: 0,
     children: [],
   });
-  const strips = context.layOut(headingBlocks(pages, heading, attachmentList), contentWidth(format), node);
+  const strips = context.layOut(headingBlocks(pages, headers, attachmentList), contentWidth(format), node);
   document.flow.place([...strips, gapStrip(HEADING_GAP)]);
   return node;
 }
@@ -117,24 +117,24 @@ export function drawMessageHeading(
 /** In points. */
 export function headingHeight(
   pages: Omit<TemplatePages, 'document'>,
-  heading: MessageHeading,
+  headers: MessageHeaders,
   attachmentList: string,
 ): number {
-  const blocks = headingBlocks(pages, heading, attachmentList);
+  const blocks = headingBlocks(pages, headers, attachmentList);
   const strips = pages.context.layOut(blocks, contentWidth(pages.format), new StructureNode('Part'));
   return totalHeight(strips) + HEADING_GAP;
 }
 
 function headingBlocks(
   { template, labels, values }: Pick<TemplatePages, 'template' | 'labels' | 'values'>,
-  heading: MessageHeading,
+  headers: MessageHeaders,
   attachmentList: string,
 ): Block[] {
   const title = { ...BODY_STYLE, sizePt: 17, bold: true, colour: parseTemplateColour(template.accent) };
   const rows: [string, string][] = [
-    [labels.from, heading.from],
-    [labels.to, heading.to],
-    [labels.cc, heading.cc],
+    [labels.from, headers.from],
+    [labels.to, headers.to],
+    [labels.cc, headers.cc],
     [labels.date, values.date],
     [labels.attachments, attachmentList],
   ];
@@ -170,7 +170,7 @@ export function drawLastPage(pages: TemplatePages, reply: PdfButton, below: read
   document.flow.place([
     ...pages.context.layOut(before, width, node),
     gapStrip(20),
-    buttonStrip(pages, node, fillText(replyButton, values), reply.address),
+    buttonStrip(pages, node, fillText(replyButton, values), reply.url),
     gapStrip(12),
     ...pages.context.layOut(after, width, node),
   ]);
@@ -272,7 +272,7 @@ export function headingTable(rows: readonly (readonly [string, string])[]): Bloc
   };
 }
 
-function buttonStrip(pages: TemplatePages, node: StructureNode, text: string, address: string): Strip {
+function buttonStrip(pages: TemplatePages, node: StructureNode, text: string, url: string): Strip {
   const { context, template, format } = pages;
   const style = { ...BODY_STYLE, sizePt: 14, bold: true, colour: WHITE };
   const line = firstLine(context, text, style, contentWidth(format) - 40);
@@ -289,7 +289,7 @@ function buttonStrip(pages: TemplatePages, node: StructureNode, text: string, ad
         if (line)
           drawLine(painter, line, x + (width - line.width) / 2, y + (BUTTON_HEIGHT - line.height) / 2);
       });
-      painter.link(link, { x, y, width, height: BUTTON_HEIGHT }, toSafeLinkUrl(address) ?? address);
+      painter.link(link, { x, y, width, height: BUTTON_HEIGHT }, toSafeLinkUrl(url) ?? url);
     },
   };
 }

@@ -81,7 +81,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
 
   const server = await startIpcServer<RenderPort>(layout.renderSocket, {
     calls: { print },
-    onFault: (error, method) => log.error({ method, error: (error as Error).name }, 'render fault'),
+    onError: (error, method) => log.error({ method, error: (error as Error).name }, 'render fault'),
   });
   return { stop: () => server.close() };
 };

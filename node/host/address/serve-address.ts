@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
-import { FIRST_PASSED_FD, isStartedBySocket } from '#node/platform/runtime/unit.ts';
+import { FIRST_PASSED_FD, isSocketActivated } from '#node/platform/runtime/unit.ts';
 import { AddressHolder } from './address-holder.ts';
 import { type Heartbeat, heartbeatSchema } from './address-port.ts';
 import { HELPER_FOLDER, removeStaleAddresses } from './keepalived-process.ts';
@@ -90,10 +90,10 @@ export async function serveAddress(args: string[]): Promise<void> {
     if (!heartbeat) return void response.writeHead(400, { connection: 'close' }).end();
     const state = (await started.promise).heartbeat(heartbeat);
     // systemd starts it again when it is needed.
-    if (heartbeat.plan === null && isStartedBySocket()) response.once('close', stop);
+    if (heartbeat.plan === null && isSocketActivated()) response.once('close', stop);
     response.end(JSON.stringify(state));
   });
-  if (isStartedBySocket()) await once(server.listen({ fd: FIRST_PASSED_FD }), 'listening');
+  if (isSocketActivated()) await once(server.listen({ fd: FIRST_PASSED_FD }), 'listening');
   else await listenOnSocket(folder, options.user, server);
   // Only after binding the socket, so that a second instance exits without removing the first one's addresses.
   await removeStaleAddresses(folder);

@@ -68,7 +68,7 @@ export async function serveNetwork(args: string[]): Promise<void> {
       undo: (params: unknown) => trials.undo(parseParams(idSchema, params)),
       power: (params: unknown) => runPowerAction(root, params),
     },
-    onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'request failed'),
+    onError: (error, method) => log.error({ method, error: (error as Error).message }, 'request failed'),
   });
   for (const signal of ['SIGTERM', 'SIGINT'])
     process.once(signal, async () => {

@@ -7,7 +7,7 @@ import { SUPERVISOR_VARIABLE } from '#node/platform/runtime/started-by.ts';
 import { connectToUnit, serviceUnitName, writeUnitVariables } from '#node/platform/runtime/unit.ts';
 import { relayChildLog, relayServiceLine } from '#node/platform/syslog/forward-log.ts';
 import {
-  SETTINGS_FOLLOW_VARIABLE,
+  SETTINGS_VIA_IPC_VARIABLE,
   type StartResult,
   type UnitMessage,
   type UnitRequest,
@@ -48,7 +48,7 @@ export function launchChild(request: LaunchRequest): LaunchedProcess {
       ...process.env,
       ...environment,
       [SUPERVISOR_VARIABLE]: String(process.pid),
-      [SETTINGS_FOLLOW_VARIABLE]: settings ? '1' : undefined,
+      [SETTINGS_VIA_IPC_VARIABLE]: settings ? '1' : undefined,
     },
   });
   if (settings && child.connected) child.send(settings, () => {}); // Sending fails only if the child has exited.

@@ -10,7 +10,7 @@ import { receivePermissions } from '#node/mail/receive/permissions.ts';
 import { sendPermissions } from '#node/mail/send/permissions.ts';
 import { publishPermissions } from '#node/partners/key-server/permissions.ts';
 import { portalPermissions } from '#node/partners/portal/permissions.ts';
-import { readOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
+import { readPairingOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
 import { isDemoStore } from '#node/partners/webmail/store/demo-mailboxes.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -41,7 +41,9 @@ const portProbe =
 function hasSeparateServer(layout: Layout): boolean {
   const { root, webmail } = layout;
   if (readLockHolder(root, 'webmail')?.supervised === false && isLocked(root, 'webmail')) return true;
-  return existsSync(join(webmail, 'owner.json')) && !isDemoStore(webmail) && readOffer(layout) === null;
+  return (
+    existsSync(join(webmail, 'owner.json')) && !isDemoStore(webmail) && readPairingOffer(layout) === null
+  );
 }
 
 const PROCESS_TABLE = {
@@ -99,7 +101,7 @@ const PROCESS_TABLE = {
       webmail !== undefined || (hasDemoWebmail === true && !hasSeparateServer(layout)),
     permissions: null, // It spawns a sandboxed process for each session.
     probe: async (settings, layout) => {
-      const demoPort = settings.hasDemoWebmail && readOffer(layout)?.port;
+      const demoPort = settings.hasDemoWebmail && readPairingOffer(layout)?.port;
       return demoPort ? isListening({ host: '127.0.0.1', port: demoPort }) : portProbe('webmail')(settings);
     },
   },

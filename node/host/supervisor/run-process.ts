@@ -40,8 +40,8 @@ function createContext(command: string, settings: Settings): ProcessContext {
   const log = createProcessLog(command);
   // The supervisor has already logged these warnings for its processes.
   if (!isSupervised())
-    for (const { place, problem } of [...(settings.ignored ?? []), ...(settings.warnings ?? [])])
-      log.warn({ setting: place }, problem);
+    for (const { location, problem } of [...(settings.ignored ?? []), ...(settings.warnings ?? [])])
+      log.warn({ setting: location }, problem);
   const context = { settings, layout: dataLayout(settings.data), log };
   followLogLevel(context);
   followTlsRoots(context.layout, log);
@@ -69,7 +69,7 @@ function stopOnSignals(running: RunningProcess, context: ProcessContext): () => 
 
 export async function runProcess(name: ProcessName, args: string[], load: LoadProcess): Promise<void> {
   const link = await connectToSupervisor();
-  await startProcess(name, args, load, link).catch((error) => exitOnProblem(error, link));
+  await startProcess(name, args, load, link).catch((error) => exitOnError(error, link));
 }
 
 async function startProcess(
@@ -123,8 +123,8 @@ async function exitIfDemoRunsWebmail({ settings, layout }: ProcessContext): Prom
   const { root } = layout;
   if (!settings.hasDemoWebmail || !readLockHolder(root, 'webmail')?.supervised || !isLocked(root, 'webmail'))
     return;
-  const { loopbackUrl, readOffer } = await import('#node/partners/webmail/protocol/built-in-offer.ts');
-  const offer = readOffer(layout);
+  const { loopbackUrl, readPairingOffer } = await import('#node/partners/webmail/protocol/built-in-offer.ts');
+  const offer = readPairingOffer(layout);
   if (offer === null) return;
   console.log(`Demo mode already runs webmail at ${loopbackUrl(offer.port)}. It needs no token.`);
   process.exit(0);
@@ -152,7 +152,7 @@ export async function runSupervisor(args: string[]): Promise<void> {
 }
 
 /** Logs a problem that the operator can solve, and exits. Any other error is thrown again. */
-export async function exitOnProblem(error: unknown, link: SupervisorLink | null = null): Promise<never> {
+export async function exitOnError(error: unknown, link: SupervisorLink | null = null): Promise<never> {
   if (!(error instanceof SettingsError || error instanceof DataFolderInUseError)) throw error;
   for (const line of error.message.split('\n')) writeLogLine(`${line}\n`); // Logged to the journal at error priority.
   await link?.report({ problem: error.message });

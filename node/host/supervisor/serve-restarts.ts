@@ -174,7 +174,7 @@ export async function serveRestarts(
       reload: ({ wayBack: rollback }) => enqueue(findOutdated, rollback ?? undefined),
       last: () => lastReport,
     },
-    onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'request failed'),
+    onError: (error, method) => log.error({ method, error: (error as Error).message }, 'request failed'),
   });
   return {
     close() {

@@ -35,7 +35,7 @@ export type RestartResponse =
   /** Nothing changed: the file is invalid, the process is not enabled, or the supervisor did not respond. */
   | { readonly kind: 'refused'; readonly problem: string }
   /** Nothing changed: there is no supervisor, and each process is a separate service unit. */
-  | { readonly kind: 'units'; readonly problem: string };
+  | { readonly kind: 'unsupervised'; readonly problem: string };
 
 /** A file's previous contents. `text` is null if it did not exist. */
 export interface Rollback {
@@ -69,7 +69,10 @@ export function createSupervisorClient(layout: Layout): SupervisorClient {
 
   async function request(send: () => Promise<RestartResponse>, advice: string): Promise<RestartResponse> {
     if (!isSupervisorRunning())
-      return { kind: 'units', problem: `Each process of this gateway is a service of its own. ${advice}` };
+      return {
+        kind: 'unsupervised',
+        problem: `Each process of this gateway is a service of its own. ${advice}`,
+      };
     return send().catch((error: Error) => ({
       kind: 'refused',
       problem: `The supervisor does not answer (${error.message}). Restart the gateway on its machine: systemctl restart sealgate`,

@@ -2,14 +2,14 @@
 import type { Settings } from '#node/platform/config/settings.ts';
 import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
 import { setLogForwarder } from '#node/platform/runtime/log.ts';
-import { acceptUnitConnections, isStartedBySocket } from '#node/platform/runtime/unit.ts';
+import { acceptUnitConnections, isSocketActivated } from '#node/platform/runtime/unit.ts';
 
 /** If a stalled supervisor leaves this much unread, further lines go only to the journal. */
 const UNREAD_BYTES_MAX = 1024 * 1024;
 const LINE_CHARS_MAX = 32_768;
 
 /** Set if the child's first message will be its settings. Supervisors of earlier versions send none. */
-export const SETTINGS_FOLLOW_VARIABLE = 'SEALGATE_SETTINGS_FOLLOW';
+export const SETTINGS_VIA_IPC_VARIABLE = 'SEALGATE_SETTINGS_FOLLOW';
 
 /** Ready, or the setting that prevents start-up. */
 export type StartResult = 'ready' | { readonly problem: string };
@@ -34,11 +34,11 @@ export interface SupervisorLink {
 
 /** Returns null if this process has no supervisor. */
 export async function connectToSupervisor(): Promise<SupervisorLink | null> {
-  if (isStartedBySocket()) return connectAsUnit();
+  if (isSocketActivated()) return connectAsUnit();
   if (!process.channel) return null;
   return {
     settings: new Promise((resolve) => {
-      if (process.env[SETTINGS_FOLLOW_VARIABLE])
+      if (process.env[SETTINGS_VIA_IPC_VARIABLE])
         process.once('message', (message) => resolve(message as Settings));
       else resolve(null);
     }),

@@ -6,7 +6,7 @@
 
 import { mkdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { loopbackUrl, readOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
+import { loopbackUrl, readPairingOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
 import { usesTls } from '#node/pki/tls/shared-certificate-file.ts';
 import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -111,7 +111,7 @@ function printReadyBanner({ settings, layout }: ProcessContext): void {
   if (settings.webmail)
     lines.push(`  Webmail      ${formatUrl(settings.webmail, usesTls(settings, layout, 'webmail'))}`);
   const demoWebmail =
-    settings.hasDemoWebmail && isProcessEnabled('webmail', settings, layout) && readOffer(layout);
+    settings.hasDemoWebmail && isProcessEnabled('webmail', settings, layout) && readPairingOffer(layout);
   if (demoWebmail) lines.push(`  Webmail      ${loopbackUrl(demoWebmail.port)}`);
   if (settings.tryOut)
     lines.push('  Demo mode: no mail leaves this machine. Sent messages appear in the demo mailbox.');

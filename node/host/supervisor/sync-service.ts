@@ -40,7 +40,7 @@ export function serveSyncs({ layout, log }: Pick<ProcessContext, 'layout' | 'log
   return startIpcServer<SyncServicePort>(layout.syncSocket, {
     calls: { sync: createSyncHandler(syncedFolders(layout)), ping: () => null },
     withoutToken: true,
-    onFault: (error, method) => log.error({ method, error: String(error) }, 'sync request failed'),
+    onError: (error, method) => log.error({ method, error: String(error) }, 'sync request failed'),
   });
 }
 

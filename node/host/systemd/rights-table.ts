@@ -61,7 +61,7 @@ const SOCKETS: Readonly<Record<SocketName, readonly [Principal, ...Principal[]]>
   renderSocket: ['render', 'protect'],
   protectHeartbeatSocket: ['protect', 'web'],
   sendHeartbeatSocket: ['send', 'web'],
-  policyUntilSocket: ['protect', 'receive'],
+  policyLeaseSocket: ['protect', 'receive'],
   quarantineSocket: ['protect', 'web'],
   portalSocket: ['protect', 'portal'],
   shadowSocket: ['peer', 'receive', 'protect'],
@@ -179,7 +179,7 @@ function processFolderPermissions(layout: Layout): FolderPermissions[] {
     ...TLS_SERVERS.map((server): FolderPermissions => {
       return { path: join(layout.serverCertificates, server), write: ['web'], read: [server, 'protect'] };
     }),
-    { path: layout.traceCopies, write: ['peer', 'web'] },
+    { path: layout.traceReplicas, write: ['peer', 'web'] },
     { path: layout.conversations, write: ['protect', 'peer'], read: ['web'] },
     { path: layout.mailbox, write: ['mailbox'], read: ['protect', 'web'] },
     ...[dirname(layout.portalReady), layout.portalIncoming, layout.portalReady, layout.portalSpare].map(
@@ -188,7 +188,12 @@ function processFolderPermissions(layout: Layout): FolderPermissions[] {
     { path: layout.webmail, write: ['webmail'] },
     { path: layout.webmailSessions, write: ['webmail'], skipBackup: true },
     // `web` pairs a built-in server, and the supervisor needs the port of demo mode's.
-    { path: dirname(layout.webmailOffer), write: ['webmail'], read: ['web', 'start'], skipBackup: true },
+    {
+      path: dirname(layout.webmailPairingOffer),
+      write: ['webmail'],
+      read: ['web', 'start'],
+      skipBackup: true,
+    },
   ];
 }
 

@@ -42,8 +42,8 @@ const READERS: Readonly<Record<string, readonly Principal[]>> = {
 /** Additional readers, by the name of the setting itself. */
 const EXTRA_READERS: typeof READERS = { tlsCertificate: ['protect'], tlsCaFile: ['receive'] };
 
-function listReaders({ entry }: NamedPath): Principal[] {
-  return [...(READERS[String(entry[0])] ?? []), ...(EXTRA_READERS[String(entry.at(-1))] ?? [])];
+function listReaders({ keyPath }: NamedPath): Principal[] {
+  return [...(READERS[String(keyPath[0])] ?? []), ...(EXTRA_READERS[String(keyPath.at(-1))] ?? [])];
 }
 
 export function applySettingsPermissions(file: string, users: SystemUsers): void {

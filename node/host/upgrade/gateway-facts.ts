@@ -9,9 +9,12 @@ import { createFormatter, type Message, type Params } from '#domain/kernel/text/
 import catalogue from '#locales/en/admin/upgrade-obstacles.json' with { type: 'json' };
 
 /** Why an upgrade has to wait. A string is an English text that has no code. */
-export type Obstacle = string | Message<`upgradeObstacle.${keyof typeof catalogue.upgradeObstacle}`>;
+export type UpgradeObstacle = string | Message<`upgradeObstacle.${keyof typeof catalogue.upgradeObstacle}`>;
 
-export const obstacle = (code: keyof typeof catalogue.upgradeObstacle, params: Params = {}): Obstacle => ({
+export const obstacle = (
+  code: keyof typeof catalogue.upgradeObstacle,
+  params: Params = {},
+): UpgradeObstacle => ({
   code: `upgradeObstacle.${code}`,
   params,
 });
@@ -19,7 +22,7 @@ export const obstacle = (code: keyof typeof catalogue.upgradeObstacle, params: P
 const format = createFormatter(catalogue);
 
 /** In English. */
-export const describeObstacle = (problem: Obstacle): string =>
+export const describeObstacle = (problem: UpgradeObstacle): string =>
   typeof problem === 'string' ? problem : format(problem.code, problem.params);
 
 /** Exchanged between gateways of different versions, so fields may only be added. */
@@ -49,16 +52,16 @@ export interface SurveyedMember {
 }
 
 /** The current state of all members. */
-export interface Survey {
+export interface ClusterSurvey {
   readonly members: readonly SurveyedMember[];
   /** Another membership operation in progress, or empty. */
-  readonly pendingOperation: Obstacle;
+  readonly pendingOperation: UpgradeObstacle;
   /** A gateway is being kept drained. Only one at a time can hand over its messages. */
   readonly hasDrainedMember: boolean;
 }
 
 /** Non-voters go first, so that a broken version shows up without costing a vote. */
-export function getUpgradeOrder({ members }: Survey, version: string): SurveyedMember[] {
+export function getUpgradeOrder({ members }: ClusterSurvey, version: string): SurveyedMember[] {
   const rank = (member: SurveyedMember): number => {
     if (isVoting(member)) return 2;
     return member.role === 'standby' ? 1 : 0;
@@ -69,7 +72,7 @@ export function getUpgradeOrder({ members }: Survey, version: string): SurveyedM
 }
 
 /** A member may go down only while all others are up. That preserves the majority and the second copy of each message. */
-export function findUpgradeObstacles({ members, pendingOperation }: Survey): Obstacle[] {
+export function findUpgradeObstacles({ members, pendingOperation }: ClusterSurvey): UpgradeObstacle[] {
   const problems = members.map(({ name, role, alive, facts }) => {
     if (role === 'witness') return alive === false ? obstacle('witnessDown', { name }) : '';
     if (facts === null) return obstacle(alive ? 'downOrTooOld' : 'gatewayDown', { name });
@@ -80,7 +83,7 @@ export function findUpgradeObstacles({ members, pendingOperation }: Survey): Obs
 }
 
 /** Why the gateway cannot get the version. Empty if it can, or already has it. */
-export function checkVersionAvailable({ name, facts }: SurveyedMember, version: string): Obstacle {
+export function checkVersionAvailable({ name, facts }: SurveyedMember, version: string): UpgradeObstacle {
   if (facts === null || facts.version === version) return '';
   if (facts.offers === null)
     return isOlder(version, facts.version) ? obstacle('runsNewer', { name, version: facts.version }) : '';
@@ -115,7 +118,11 @@ export const listOutdatedGateways = (
 ): string[] =>
   gateways.filter(({ version }) => version !== '' && isOlder(version, targetVersion)).map(({ name }) => name);
 
-export function chooseDrainMode(gateway: SurveyedMember, survey: Survey, withoutDrain: boolean): DrainMode {
+export function chooseDrainMode(
+  gateway: SurveyedMember,
+  survey: ClusterSurvey,
+  withoutDrain: boolean,
+): DrainMode {
   const othersAcceptMail = survey.members.some(
     ({ node, facts }) => node !== gateway.node && facts?.acceptsMail,
   );
@@ -126,7 +133,7 @@ export function chooseDrainMode(gateway: SurveyedMember, survey: Survey, without
 }
 
 /** The versions that every self-installing gateway has or can install, newest last. */
-export function listCommonVersions({ members }: Survey): string[] {
+export function listCommonVersions({ members }: ClusterSurvey): string[] {
   const selfInstalling = members.flatMap(({ facts }) =>
     facts?.offers ? [{ ...facts, offers: facts.offers }] : [],
   );

@@ -4,11 +4,11 @@
  */
 import type { DrainMode, Upgrade, UpgradeMode } from '#domain/cluster/upgrade.ts';
 import {
+  type ClusterSurvey,
   checkVersionAvailable,
   chooseDrainMode,
   describeObstacle,
   findUpgradeObstacles,
-  type Survey,
 } from './gateway-facts.ts';
 import type { Installer } from './installer.ts';
 
@@ -27,7 +27,7 @@ export interface StepPorts {
   readonly version: string;
   readonly installer: Installer;
   /** The current state of all members. */
-  survey(): Promise<Survey>;
+  surveyCluster(): Promise<ClusterSurvey>;
   /** Starts the drain if necessary. Returns `done` once no message is in progress here. */
   drain(mode: DrainMode, upgrade: Upgrade): Promise<StepOutcome>;
   /** What is wrong with this gateway, or empty. */
@@ -62,7 +62,7 @@ export async function runUpgradeStep(upgrade: Upgrade, ports: StepPorts): Promis
 }
 
 async function chooseMode({ version, withoutDrain }: Upgrade, ports: StepPorts): Promise<StepOutcome> {
-  const survey = await ports.survey();
+  const survey = await ports.surveyCluster();
   const thisMember = survey.members.find(({ node }) => node === ports.node);
   if (!thisMember?.facts) return { kind: 'failed', reason: 'it is no longer a member of the cluster' };
   const obstacles = findUpgradeObstacles(survey);
@@ -86,7 +86,7 @@ async function awaitManualInstall(
 ): Promise<StepOutcome> {
   if (ports.version === targetVersion) return DONE;
   if (ports.version !== from) return versionMismatch(ports.version, targetVersion);
-  const survey = await ports.survey();
+  const survey = await ports.surveyCluster();
   const others = survey.members.filter(({ node }) => node !== ports.node);
   const obstacles = findUpgradeObstacles({ ...survey, members: others });
   if (obstacles.length > 0)
@@ -111,7 +111,7 @@ async function install(
     );
   }
   if (ports.version === version) return DONE;
-  const obstacles = findUpgradeObstacles(await ports.survey()); // This process may have been down since the last check.
+  const obstacles = findUpgradeObstacles(await ports.surveyCluster()); // This process may have been down since the last check.
   if (obstacles.length > 0) return waitOrDone(obstacles.map(describeObstacle).join('; '));
   await ports.installer.install(version);
   return { kind: 'in-progress', reason: '' };

@@ -10,9 +10,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { describeKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
-import { toPartnerKeyFacts } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
+import { toPartnerKeyDetails } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { demoCertificateFile, demoOpenPgpFile } from '#node/mail/demo/demo-material.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
@@ -34,7 +34,7 @@ export async function importDemoPartner(
     await sleep(POLL_MS);
   }
   const certificate = readCertificate(readFileSync(demoCertificateFile(layout)));
-  const facts = toCertificateFacts(certificate, null);
+  const facts = toCertificateDetails(certificate, null);
   const stream = certificateStream(facts.sha256);
   if ((await ledger.readStream(stream)).length === 0) {
     const command = {
@@ -53,7 +53,7 @@ export async function importDemoPartner(
       type: 'ImportPartnerKey' as const,
       fingerprint: key.fingerprint,
       origin: 'operator' as const,
-      ...toPartnerKeyFacts(key),
+      ...toPartnerKeyDetails(key),
       at: atMs,
     };
     await execute(ledger, partnerKeyDecider, keyStream, command, createMeta(key.fingerprint, atMs));

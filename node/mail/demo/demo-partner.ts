@@ -20,7 +20,7 @@ import { computeSignatureValue, toSigningKeyObject } from '#node/pki/keys/proces
 import { generateOpenPgpKeyPair, readOpenPgpSecret } from '#node/pki/keys/process/openpgp-keys.ts';
 import { unlockedPackets } from '#node/pki/keys/process/openpgp-packet.ts';
 import { decryptSessionKey } from '#node/pki/keys/process/openpgp-session.ts';
-import { decapsulateWith, sharedSecretWith, signWith } from '#node/pki/keys/process/private-operations.ts';
+import { computeSharedSecret, decapsulateWith, signWith } from '#node/pki/keys/process/private-operations.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { replaceDurably } from '#node/storage/queue/durable-file.ts';
@@ -125,7 +125,7 @@ export function createPartnerPort({ smime, openPgp }: DemoPartner): PartnerPort 
     sign: async ({ scheme, tbs }) => signWith(signingKey, scheme, tbs),
     unwrapRsa: async ({ transport, ciphertext, lengthBytes }) =>
       unwrapRsa(smime.key, transport, ciphertext, lengthBytes),
-    deriveSharedSecret: async ({ peerPublicKey }) => sharedSecretWith(signingKey, peerPublicKey),
+    deriveSharedSecret: async ({ peerPublicKey }) => computeSharedSecret(signingKey, peerPublicKey),
     decapsulate: async ({ ciphertext }) => decapsulateWith(signingKey, ciphertext),
     openPgpSessionKey: async ({ pkesk }) => decryptSessionKey(openPgp.key, pkesk),
     async openPgpSign(request) {

@@ -66,7 +66,7 @@ export async function readMessageContent(octets: Octets | null): Promise<Message
     document() {
       const pieces = renderPartsForPrinting(body.parts, LANGUAGE);
       return concatChunks(
-        encodeDocument(parsed.octets, { title: '', language: LANGUAGE, pieces, canBeDark: false }),
+        encodeDocument(parsed.octets, { title: '', language: LANGUAGE, pieces, supportsDarkMode: false }),
       );
     },
     attachment(index) {

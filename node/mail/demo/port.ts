@@ -3,7 +3,7 @@ import type { MessageContent, MessageFile } from './message-content.ts';
 import type { StoredMessage } from './message-store.ts';
 import type { PartnerTrustStore, PartnerView } from './read-as-partner.ts';
 
-export type OpenedMessage = PartnerView & Pick<MessageContent, 'hasHtml' | 'attachments'>;
+export type DecryptedDemoMessage = PartnerView & Pick<MessageContent, 'hasHtml' | 'attachments'>;
 
 export interface MessageRequest {
   readonly id: string;
@@ -15,7 +15,7 @@ export interface MailboxPort {
   /** Newest first. */
   list(request: Record<never, never>): readonly StoredMessage[];
   get(request: { id: string }): { raw: Uint8Array };
-  open(request: MessageRequest): OpenedMessage;
+  open(request: MessageRequest): DecryptedDemoMessage;
   document(request: { id: string }): { html: Uint8Array };
   attachment(request: { id: string; index: number }): MessageFile | null;
   /** Writes the demo partner's reply, without sending it. */

@@ -41,7 +41,7 @@ const TEXT_CHARS_MAX = 100_000; // The most that the admin UI displays.
 /** The trust material that the partner has received from the gateway's users. */
 export interface PartnerTrustStore {
   /** The gateway's CA certificates, DER. */
-  readonly authorities: readonly Uint8Array[];
+  readonly caCertificates: readonly Uint8Array[];
   /** The sender's OpenPGP public keys, binary. */
   readonly openPgpKeys: readonly Uint8Array[];
 }
@@ -91,13 +91,13 @@ export async function readAsPartner(
       callMain: createPartnerResponder(request.trustStore, certificates),
       keys: createPartnerPort(partner),
     },
-    from: from.ok ? from.address.text : null,
-    mail: { spoolId: '', messageId: null },
+    from: from.ok ? from.addressError.text : null,
+    messageRef: { spoolId: '', messageId: null },
     sender: readSenderField(outer.entity.header),
     atMs: request.atMs,
     budget: newDecompressionBudget(),
     validationRevision: null,
-    outsideTexts: new Set(),
+    unprotectedTexts: new Set(),
     weakCiphers: [],
   });
   const verdict = computeVerdict(layers, unprocessed);
@@ -160,13 +160,13 @@ function buildRecipientKeys({ smime, openPgp }: DemoPartner, recipients: readonl
 
 /** Validates signers from the partner's point of view. `signerCertificates` collects the message's certificates. */
 function createPartnerResponder(
-  { authorities, openPgpKeys }: PartnerTrustStore,
+  { caCertificates, openPgpKeys }: PartnerTrustStore,
   signerCertificates: Uint8Array[],
 ): CallMain {
   return withOverrides<MainPort>(rejectUnknownMethod, {
     signer(query) {
       signerCertificates.push(query.certificate, ...query.extraCertificates);
-      return validateSigner(query, authorities);
+      return validateSigner(query, caCertificates);
     },
     announceSigner: () => null, // The demo partner stores nothing.
     openPgpSigners: () => ({
@@ -175,12 +175,12 @@ function createPartnerResponder(
   });
 }
 
-function validateSigner(request: SignerQuery, authorities: readonly Uint8Array[]): SignerResult {
+function validateSigner(request: SignerQuery, caCertificates: readonly Uint8Array[]): SignerResult {
   const leaf = readCertificate(request.certificate);
   const result = findPath(leaf, {
     usage: 'sign',
     atMs: request.atMs,
-    anchors: new CertificatePool(authorities.map((der) => readCertificate(der))),
+    anchors: new CertificatePool(caCertificates.map((der) => readCertificate(der))),
     intermediates: new CertificatePool(),
   });
   const isOutsideValidity = !result.ok && ['expired', 'not-yet-valid'].includes(result.problem);

@@ -51,7 +51,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   await once(sink.server, 'listening');
   const service = await startIpcServer<MailboxPort>(layout.mailboxSocket, {
     calls: createCalls(messages, layout, partner),
-    onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'mailbox call failed'),
+    onError: (error, method) => log.error({ method, error: (error as Error).message }, 'mailbox call failed'),
   });
   log.info({ port: settings.mailboxPort }, 'demo mailbox listening');
   return {
@@ -75,7 +75,7 @@ function createCalls(messages: MessageStore, layout: Layout, partner: DemoPartne
     return { raw, recipients: message.recipients, trustStore, atMs: Date.now() };
   };
   const loadContent = async (id: string): Promise<MessageContent> => {
-    const trustStore = { authorities: [], openPgpKeys: [] }; // Needed only to verify signatures.
+    const trustStore = { caCertificates: [], openPgpKeys: [] }; // Needed only to verify signatures.
     return readMessageContent(
       (await readAsPartner(layout, partner, toReadRequest({ id, trustStore }))).octets,
     );

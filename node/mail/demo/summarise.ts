@@ -58,15 +58,15 @@ export function summarise(raw: Buffer): MessageSummary {
   const octets = toOctets(raw);
   const parsed = parseMime(octets);
   if (parsed.kind === 'failed') return UNPARSED;
-  const { header, contentType, children } = parsed.mail;
-  const body = (contentType.value === 'multipart/signed' && children[0]) || parsed.mail;
+  const { header, contentType, children } = parsed.value;
+  const body = (contentType.value === 'multipart/signed' && children[0]) || parsed.value;
   const spoolId = extractSpoolId(header);
   // Anyone can imitate a notification, but not without a Received field.
   const notice = spoolId === null && isNoticeBody(body) ? readNotice(octets, body) : null;
   return {
     ...UNPARSED,
     subject: firstValue(header, 'subject')?.trim() ?? '',
-    protection: isPdfCarrier(octets, body) ? 'pdf-encrypted' : detectVisibleProtection(octets, parsed.mail),
+    protection: isPdfCarrier(octets, body) ? 'pdf-encrypted' : detectVisibleProtection(octets, parsed.value),
     kind: body.contentType.value === 'multipart/report' ? 'report' : 'message',
     messageIds: ['message-id', 'in-reply-to'].flatMap(
       (name) => /<[^<>\s]+>/.exec(firstValue(header, name) ?? '') ?? [],

@@ -6,7 +6,7 @@
  * delegated to a mailing service.
  */
 import { Readable } from 'node:stream';
-import { canonicalDomain, domainOf } from '#domain/formats/address/address.ts';
+import { canonicalDomain, getDomain } from '#domain/formats/address/address.ts';
 import { fieldsNamed } from '#domain/formats/mime/header.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
@@ -31,7 +31,7 @@ interface SignatureResult {
 export async function findAlignedSignature(
   { octets, entity }: { readonly octets: Octets; readonly entity: MimeEntity },
   from: string,
-  fetch: Pick<FetchPort, 'dnsRecords'>,
+  fetch: Pick<FetchPort, 'resolveRecords'>,
 ): Promise<AlignedSignature> {
   if (fieldsNamed(entity.header, 'dkim-signature').length === 0) return { fault: 'dkim-missing' };
   const { dkimVerify } = await import('mailauth');
@@ -42,7 +42,7 @@ export async function findAlignedSignature(
   if (verified === null) return { fault: 'dkim-failed' };
   const aligned = (verified.results as readonly SignatureResult[]).flatMap((result) => {
     const signingDomain = canonicalDomain(result.signingDomain ?? '');
-    return signingDomain && `.${domainOf(from)}`.endsWith(`.${signingDomain}`)
+    return signingDomain && `.${getDomain(from)}`.endsWith(`.${signingDomain}`)
       ? [{ ...result, signingDomain }]
       : [];
   });

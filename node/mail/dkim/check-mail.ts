@@ -6,14 +6,14 @@
  */
 import { Readable } from 'node:stream';
 import type { AuthenticateResult, DNSResolver } from 'mailauth';
-import type { ReceivedMail } from '#domain/mail/stages.ts';
+import type { ReceivedMessage } from '#domain/mail/stages.ts';
 import {
+  type AuthenticationResults,
   type AuthResult,
-  type CheckedMail,
   type CheckResults,
   parseAuthResult,
 } from '#domain/policy/mail-authentication.ts';
-import { mayConnect } from '#node/platform/fetch/address-guard.ts';
+import { isAllowedAddress } from '#node/platform/fetch/address-guard.ts';
 import type { FetchPort, RecordType } from '#node/platform/fetch/port.ts';
 
 const TOTAL_TIMEOUT_MS = 8_000; // For all DNS queries of one message.
@@ -27,13 +27,13 @@ const AMBIGUOUS_AUTHOR = {
   info: 'dmarc=fail (malformed or ambiguous From field)',
 };
 
-type Ports = Pick<FetchPort, 'dnsRecords'>;
+type Ports = Pick<FetchPort, 'resolveRecords'>;
 
 export async function checkMessageAuthentication(
-  { header, octets }: ReceivedMail,
+  { header, octets }: ReceivedMessage,
   hostname: string,
   fetch: Ports,
-): Promise<CheckedMail> {
+): Promise<AuthenticationResults> {
   const { peerAddress, helo } = header.session;
   const { sender } = header.envelope;
   try {
@@ -53,7 +53,7 @@ export async function checkMessageAuthentication(
     const dmarc = await checkDmarc(authResults, dns.resolve as never);
     const spf = authResults.spf || null;
     // An internal server relayed the message, so the original client's address is unknown.
-    const isRelayed = !mayConnect(peerAddress, null) && spf?.status.result !== 'pass';
+    const isRelayed = !isAllowedAddress(peerAddress, null) && spf?.status.result !== 'pass';
     const dkimResults = (dkim.results ?? []).map(({ status }) => parseAuthResult(status.result));
     const dmarcResult = dmarc ? parseAuthResult(dmarc.status.result) : 'none';
     const outcomes: CheckResults = {
@@ -176,7 +176,7 @@ export function createLimitedResolver(fetch: Ports) {
         hasFailed = true;
         throw dnsError('ETIMEOUT', 'DNS time limit exceeded');
       }
-      const result = await fetch.dnsRecords({ name, type: type as RecordType, timeoutMs: remainingMs });
+      const result = await fetch.resolveRecords({ name, type: type as RecordType, timeoutMs: remainingMs });
       if (result.kind === 'ok') return result.records;
       if (result.kind === 'none') throw dnsError(result.code, 'no such record');
       hasFailed = true;

@@ -1,9 +1,9 @@
 /** The pipeline's interface to DKIM, SPF, DMARC and ARC: checks incoming messages, and signs or seals outgoing copies. */
 
 import { isListenerChecked, NO_CHECKS } from '#domain/mail/dkim/mail-checks.ts';
-import type { ParsedMail, ReceivedMail } from '#domain/mail/stages.ts';
+import type { ParsedMail, ReceivedMessage } from '#domain/mail/stages.ts';
 import { findBrowserOrigin } from '#domain/mail/structure/verdict.ts';
-import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
+import type { AuthenticationResults } from '#domain/policy/mail-authentication.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { QueueCopy, QueueWriter } from '#node/storage/queue/queue-writer.ts';
 import { type AlignedSignature, findAlignedSignature } from './aligned-signature.ts';
@@ -13,13 +13,13 @@ import type { MailSigning } from './signing-key.ts';
 
 export interface MailAuthentication {
   /** Returns null if checks are disabled for the message's listener. */
-  check(message: ReceivedMail): Promise<CheckedMail | null>;
+  check(message: ReceivedMessage): Promise<AuthenticationResults | null>;
   findAlignedSignature(message: ParsedMail, from: string): Promise<AlignedSignature>;
   finish(copies: readonly OutgoingCopy[]): Promise<readonly QueueCopy[]>;
 }
 
 export interface AuthenticationPorts extends SigningPorts {
-  readonly fetch: Pick<FetchPort, 'dnsRecords'>;
+  readonly fetch: Pick<FetchPort, 'resolveRecords'>;
   readonly signing: () => Promise<MailSigning> | MailSigning;
 }
 
@@ -61,9 +61,9 @@ async function withFollowUps(
   finish: MailAuthentication['finish'],
 ): Promise<QueueCopy> {
   if (!outgoing?.followedBy) return copy;
-  const followUps = (await finish(outgoing.followedBy)).map(({ header, pieces }) => ({
+  const followUps = (await finish(outgoing.followedBy)).map(({ header, chunks }) => ({
     header,
-    mail: Buffer.concat([...pieces]).toString('base64'),
+    mail: Buffer.concat([...chunks]).toString('base64'),
   }));
   // biome-ignore lint/suspicious/noThenProperty: a field of the queue format, and never a function
   return { ...copy, header: { ...copy.header, then: followUps } };

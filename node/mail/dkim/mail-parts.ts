@@ -19,21 +19,21 @@ const LINE_END_BYTES = 2;
 export function splitMessage(
   chunks: Iterable<Uint8Array>,
   scratchFolder: string,
-): { readonly whole: Octets; readonly parts: MailParts | null } {
+): { readonly raw: Octets; readonly parts: MailParts | null } {
   const scratch = createSealedScratch(scratchFolder);
   for (const chunk of chunks) scratch.write(chunk);
-  const whole = scratch.octets();
-  const head = Buffer.from(whole.slice(0, Math.min(whole.sizeBytes, HEADER_BYTES_MAX + EMPTY_LINE.length)));
-  const end = findHeaderEnd(head, whole.sizeBytes);
+  const raw = scratch.octets();
+  const head = Buffer.from(raw.slice(0, Math.min(raw.sizeBytes, HEADER_BYTES_MAX + EMPTY_LINE.length)));
+  const end = findHeaderEnd(head, raw.sizeBytes);
   const header = end < 0 ? null : parseHeader(head.subarray(0, end), 0);
-  if (!header) return { whole, parts: null };
-  const rest = sliceOctets(whole, end, whole.sizeBytes);
+  if (!header) return { raw, parts: null };
+  const rest = sliceOctets(raw, end, raw.sizeBytes);
   let hash: Promise<string> | null = null;
   function bodyHash(): Promise<string> {
     hash ??= hashBody(rest.sizeBytes > LINE_END_BYTES ? rest.chunks(LINE_END_BYTES) : []);
     return hash;
   }
-  return { whole, parts: { header, rest, bodyHash } };
+  return { raw, parts: { header, rest, bodyHash } };
 }
 
 function findHeaderEnd(head: Buffer, sizeBytes: number): number {

@@ -16,7 +16,7 @@ import { normaliseField } from '#domain/formats/mime/normalise-field.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import { toSevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
 import { FROM_OUTSIDE } from '#domain/mail/author.ts';
-import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
+import type { AuthenticationResults } from '#domain/policy/mail-authentication.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
@@ -41,7 +41,7 @@ export interface OutgoingCopy extends QueueCopy {
   /** The message leaves unmodified. */
   readonly untouched?: boolean;
   /** The check results of an incoming message; null if it was not checked. */
-  readonly checked?: CheckedMail | null;
+  readonly authResults?: AuthenticationResults | null;
   /** Messages to queue once the next hop has accepted this one. */
   readonly followedBy?: readonly OutgoingCopy[];
 }
@@ -61,33 +61,33 @@ export async function finishCopy(
   signing: MailSigning,
   ports: SigningPorts,
 ): Promise<QueueCopy> {
-  const { header, writtenBy, checked } = copy;
+  const { header, writtenBy, authResults } = copy;
   const shouldSign =
     header.zone === 'outside' && writtenBy != null && Object.keys(signing.signers).length > 0;
   const stripsForgedResults =
-    header.zone === 'inside' && checked !== undefined && signing.checks.listeners.length > 0;
+    header.zone === 'inside' && authResults !== undefined && signing.checks.listeners.length > 0;
   const hidesHosts = ports.hidesInternalHosts && header.zone === 'outside' && !header.webmail;
-  if (!shouldSign && !stripsForgedResults && !checked && !hidesHosts) return copy;
-  const pieces = hidesHosts ? withHostsHidden(copy.pieces, ports) : copy.pieces;
-  if (!shouldSign && !stripsForgedResults && !checked) return { header, pieces };
-  const { whole, parts } = splitMessage(pieces, ports.scratch);
-  if (!parts) return { header, pieces: whole.chunks() };
+  if (!shouldSign && !stripsForgedResults && !authResults && !hidesHosts) return copy;
+  const chunks = hidesHosts ? withHostsHidden(copy.chunks, ports) : copy.chunks;
+  if (!shouldSign && !stripsForgedResults && !authResults) return { header, chunks };
+  const { raw, parts } = splitMessage(chunks, ports.scratch);
+  if (!parts) return { header, chunks: raw.chunks() };
   if (!shouldSign) return addArcSeal(copy, parts, signing, ports);
   const domain = chooseSigningDomain(copy, parts.header, signing);
-  if (domain === null) return { header, pieces: whole.chunks() };
+  if (domain === null) return { header, chunks: raw.chunks() };
   const message = { header, parts };
   // An existing signature that is kept must remain valid.
   const isSigned = copy.untouched && fieldsNamed(parts.header, 'dkim-signature').length > 0;
-  const outgoing = isSigned ? message : toTransportForm(message, whole, ports.scratch);
+  const outgoing = isSigned ? message : toTransportForm(message, raw, ports.scratch);
   return addDkimSignatures(copy, outgoing, domain, signing, ports);
 }
 
 function withHostsHidden(
-  pieces: Iterable<Uint8Array>,
+  chunks: Iterable<Uint8Array>,
   { hostname, scratch }: SigningPorts,
 ): Iterable<Uint8Array> {
-  const { whole, parts } = splitMessage(pieces, scratch);
-  return parts ? serialise(NO_BYTES, withoutInternalHosts(parts, hostname)) : whole.chunks();
+  const { raw, parts } = splitMessage(chunks, scratch);
+  return parts ? serialise(NO_BYTES, withoutInternalHosts(parts, hostname)) : raw.chunks();
 }
 
 function* serialise(fields: Uint8Array, { header, rest }: MailParts): Generator<Uint8Array> {
@@ -120,11 +120,11 @@ async function addDkimSignatures(
     ? parts
     : withFields(parts, (field) => (isStaleSignature(field) ? NO_BYTES : field.raw));
   const fields = await buildDkimFields(message, domain, signers[domain] ?? [], keys, Date.now());
-  return { header, pieces: serialise(fields, message) };
+  return { header, chunks: serialise(fields, message) };
 }
 
 async function addArcSeal(
-  { header, checked }: OutgoingCopy,
+  { header, authResults }: OutgoingCopy,
   parts: MailParts,
   signing: MailSigning,
   { keys, hostname }: SigningPorts,
@@ -132,14 +132,14 @@ async function addArcSeal(
   const { envelope, zone } = header;
   const forged = new Set(zone === 'inside' ? findForgedResults(parts.header, hostname) : []);
   const message = withFields(parts, (field) => (forged.has(field) ? NO_BYTES : field.raw));
-  if (!checked) return { header, pieces: serialise(NO_BYTES, message) };
-  const { results, chain } = checked;
+  if (!authResults) return { header, chunks: serialise(NO_BYTES, message) };
+  const { results, chain } = authResults;
   const resultsField =
     zone === 'inside' ? Buffer.from(`Authentication-Results: ${results}\r\n`, 'latin1') : NO_BYTES;
   const signer = chooseSealer(signing, envelope.recipients[0]?.address ?? '');
   const seal =
     signer && chain && (await buildArcFields(message, signer, { results, chain }, keys, Date.now()));
-  return { header, pieces: serialise(Buffer.concat([seal || NO_BYTES, resultsField]), message) };
+  return { header, chunks: serialise(Buffer.concat([seal || NO_BYTES, resultsField]), message) };
 }
 
 /** Seals with RSA, which every ARC verifier supports. */
@@ -234,10 +234,10 @@ interface OutgoingMessage {
  */
 function toTransportForm(
   { header, parts }: OutgoingMessage,
-  whole: Octets,
+  raw: Octets,
   scratchFolder: string,
 ): OutgoingMessage {
-  const encoded = withEncodedParts({ header, parts }, whole, scratchFolder);
+  const encoded = withEncodedParts({ header, parts }, raw, scratchFolder);
   return encoded ?? { header, parts: withFields(parts, normaliseIfNeeded) };
 }
 
@@ -246,16 +246,16 @@ const normaliseIfNeeded = (field: HeaderField): Uint8Array =>
 
 function withEncodedParts(
   { header, parts }: OutgoingMessage,
-  whole: Octets,
+  raw: Octets,
   scratchFolder: string,
 ): OutgoingMessage | null {
   const isBinary = header.envelope.body === 'BINARYMIME';
   if (!isBinary && isSevenBit(parts.rest) && !hasLongLine(parts.rest.chunks())) return null;
-  const form = toSevenBitForm(whole);
+  const form = toSevenBitForm(raw);
   if (!form) return null;
   const { highOctets, hasNul, hasBareLineEnd, hasLongLine: hasOverlongLine } = form.findings;
   if (isBinary ? hasNul || hasBareLineEnd || hasOverlongLine : highOctets > 0) return null;
-  const { parts: encoded } = splitMessage(form.pieces(), scratchFolder);
+  const { parts: encoded } = splitMessage(form.chunks(), scratchFolder);
   const body = highOctets > 0 ? '8BITMIME' : '7BIT';
   return encoded && { header: { ...header, envelope: { ...header.envelope, body } }, parts: encoded };
 }

@@ -1,6 +1,6 @@
 /** The jobs of worker.ts, and a pool whose result type depends on the kind of job. */
 
-import type { MailOutline } from '#domain/mail/quarantine/mail-outline.ts';
+import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts';
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { Method, Request, Result } from '#node/platform/ipc/port.ts';
 import type { KeyUpdateJob } from './pipeline/contracts/discovered-keys.ts';
@@ -16,7 +16,7 @@ import { createWorkerPool, type PoolOptions, type WorkerPool } from './workers/w
 export interface ProtectJobs {
   message(job: SpooledJob): PipelineResult;
   keyUpdate(job: KeyUpdateJob): void;
-  outline(job: OutlineJob): MailOutline;
+  outline(job: OutlineJob): MessageOutline;
   preview(job: PreviewJob): MessagePreview;
   archive(job: ArchiveJob): ArchiveResult;
 }

@@ -40,7 +40,7 @@ import { createListenerOrganisationLookup } from '#node/mail/protect/requests/po
 import { createRequestHandler } from '#node/mail/protect/requests/request-handlers.ts';
 import { tlsReportsJob } from '#node/mail/protect/tls-reports/send-reports.ts';
 import { accountChangesJob } from '#node/mail/protect/webmail/account-changes.ts';
-import { handOverPassword } from '#node/mail/protect/webmail/hand-over-password.ts';
+import { deliverMailboxPassword } from '#node/mail/protect/webmail/deliver-password.ts';
 import { createMailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
 import { startWebmail } from '#node/mail/protect/webmail/start-webmail.ts';
 import { createTlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
@@ -62,7 +62,7 @@ import { watchClock } from '#node/platform/clock/clock-watch.ts';
 import { createFetchClient } from '#node/platform/fetch/client.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
-import { followRunLevel } from '#node/platform/levels/run-level.ts';
+import { watchRunLevel } from '#node/platform/levels/run-level.ts';
 import type { ProcessContext, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
@@ -102,7 +102,7 @@ import { createChallengeHandler } from './requests/acme-challenges.ts';
 import { createCertificateWaits } from './requests/await-certificate.ts';
 import { retryUntilOffline } from './requests/await-offline.ts';
 import { pruneConversationsJob } from './requests/conversations.ts';
-import { createPastStates } from './requests/past-state.ts';
+import { createPastStateLoader } from './requests/past-state.ts';
 import { ReplyOrder } from './requests/reply-order.ts';
 import { useSmallPools } from './small-pools.ts';
 import { createSmsSender } from './sms/sms.ts';
@@ -139,7 +139,7 @@ export const start: StartProcess = async (context) => {
 
   const pipeline = startPipeline(deps, handleRequest);
   const { pool, dispatcher } = pipeline;
-  const runLevel = followRunLevel(layout, log);
+  const runLevel = watchRunLevel(layout, log);
   const isPaused = (): boolean => runLevel() === 'stopped';
   const commands = createSpoolCommands({ ...deps, ...pipeline, reasons: deps.state.reasons, isPaused });
   const quarantineServer = await serveQuarantine(
@@ -174,7 +174,7 @@ export const start: StartProcess = async (context) => {
     }),
     pendingPasswordsJob({
       ...deps,
-      sendMailboxPassword: (account, sender) => handOverPassword(deps, account, sender),
+      sendMailboxPassword: (account, sender) => deliverMailboxPassword(deps, account, sender),
     }),
     accountChangesJob({
       ...deps,
@@ -257,11 +257,11 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
   const isErased = (fact: Fact): boolean => models.erasures.containsErasedAddress(fact, fact.meta.atMs);
   const waitMs = settings.protect.lookupWaitMs;
   const clock = watchClock(layout, log);
-  const finish = createSystemMailSigner(models, { keys, hostname, scratch: layout.scratch });
+  const signSystemMail = createSystemMailSigner(models, { keys, hostname, scratch: layout.scratch });
   const onError = (error: Error): void =>
     log.error({ error: error.message }, 'cannot write the message trace');
   const journal = shutdown.add(openJournal(layout.trace, 'protect', { onError }));
-  const write = createSystemMailWriter({ layout, systemQueue, journal, hostname, nowMs, finish });
+  const write = createSystemMailWriter({ layout, systemQueue, journal, hostname, nowMs, signSystemMail });
   return {
     settings,
     layout,
@@ -279,7 +279,7 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
     fetch,
     certificateAuthority,
     untrustedCas,
-    outbox: shutdown.add(openOutbox({ layout, ledger, onSizeChange: state.facts, log, isErased })),
+    outbox: shutdown.add(openOutbox({ layout, ledger, onSizeChange: state.setOutboxSize, log, isErased })),
     conversations: shutdown.add(openMarkStore(layout.conversations, nowMs)),
     replyOrder,
     hasOtherGateways: () => otherGateways.length > 0,
@@ -287,13 +287,13 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
     sentMessages: shutdown.add(createSentMessagesClient(layout)),
     findDeliveries: shutdown.add(createDeliveriesClient(layout)).find,
     clock,
-    finish,
+    signSystemMail,
     journal,
     sms: createSmsSender({ models, directory, keys, fetch, write, journal, layout, node, nowMs, log }),
     validator: createCertificateValidator(models, validate, nowMs, untrustedCas.recordUntrusted),
     search: withDomainKeyDiscovery(search, { models, feed, ledger, fetch, node, nowMs }),
     directory,
-    pastStates: createPastStates({
+    loadPastState: createPastStateLoader({
       models,
       layout,
       nowMs,
@@ -331,13 +331,13 @@ function buildRequestHandler(deps: Deps, shutdown: ShutdownStack): CallMain {
       await awaitSignerImports(learnPorts, recipients);
       await activateFor(recipients);
     },
-    firstUse: createFirstUseHandler(deps),
+    trustOnFirstUse: createFirstUseHandler(deps),
     importOpenPgpKey: createOpenPgpKeyImporter(learnPorts),
     areKeysStored: createStoredKeyCheck(learnPorts),
     pdfPassword: retryUntilOffline(deps, createPdfPasswordHandler(deps)),
     mailbox: retryUntilOffline(deps, createMailboxHandler(deps)),
     recall: createRecallHandler({ ...deps, write: createSystemMailWriter(deps) }),
-    recalledWhileWaiting: (message) => findRecalledRecipients(deps, message),
+    findRecalledRecipients: (message) => findRecalledRecipients(deps, message),
     phoneNumber: (request) => storeNumber(deps, request),
     uploadLinks: (request) => issueUploadLinks(linkPorts, request),
     importFoundKeys: createFoundKeyImporter(deps),
@@ -437,7 +437,10 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
     {
       pool,
       log,
-      async settle(job, { report, records: decisionRecords, markers, hasRestoredHolds, isSystemMail }) {
+      async settle(
+        job,
+        { report, records: decisionRecords, markers, hasRestoredQuarantineEntries, isSystemMail },
+      ) {
         for (const record of decisionRecords) records?.write(record);
         const demo = settings.tryOut && { isDemo: true };
         const { bouncedNotice, ...decision } = report;
@@ -450,7 +453,10 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
           });
         deps.untrustedCas.recordMessage(report.verdict);
         await finisher.finish(job, report, markers);
-        if (report.recipients.some((recipient) => recipient.why === LOOKUP_PENDING) || hasRestoredHolds)
+        if (
+          report.recipients.some((recipient) => recipient.why === LOOKUP_PENDING) ||
+          hasRestoredQuarantineEntries
+        )
           splitCount += 1n;
       },
       isInLocalSpool: ({ path }) => existsSync(path),

@@ -18,7 +18,7 @@ import { createKeysClient } from '#node/pki/keys/client.ts';
 import type { Handlers } from '#node/platform/ipc/port.ts';
 import { releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
 import { createRuleSetCache } from './pipeline/classify/rule-set-cache.ts';
-import type { MakePdf, PipelineSettings } from './pipeline/contracts/ports.ts';
+import type { PipelineSettings, RenderPdf } from './pipeline/contracts/ports.ts';
 import { decryptArchived } from './pipeline/later/archived-message.ts';
 import { readOutline } from './pipeline/parse/parse.ts';
 import type { ProtectJob, ProtectJobs } from './protect-pool.ts';
@@ -28,7 +28,7 @@ import { serveJobs } from './workers/worker-jobs.ts';
 useSmallPools();
 const settings = workerData as PipelineSettings;
 await loadExtensions(settings.extensions ?? []);
-const renderPdf: MakePdf = settings.isRendererEnabled
+const renderPdf: RenderPdf = settings.isRendererEnabled
   ? createMailPrinter(createRenderClient(settings.layout))
   : async (request) => makePdf(request);
 releaseMemoryWhenIdle([]);

@@ -13,9 +13,9 @@ const CR = 0x0d;
 const LF = 0x0a;
 const DOT = 0x2e;
 
-export interface BodyPieces {
+export interface BodyChunks {
   /** The message's pieces, in order. They alias the input. */
-  readonly pieces: Uint8Array[];
+  readonly chunks: Uint8Array[];
   /** The offset after CRLF.CRLF; -1 if the message continues. */
   readonly end: number;
 }
@@ -44,12 +44,12 @@ export class BodyReader {
     this.#afterLf = lfEndsLines ? 'start' : afterBareLf;
   }
 
-  read(octets: Uint8Array): BodyPieces {
-    const pieces: Uint8Array[] = [];
+  read(octets: Uint8Array): BodyChunks {
+    const chunks: Uint8Array[] = [];
     let state = this.#state;
     let from = 0;
     const emit = (to: number): void => {
-      if (to > from) pieces.push(octets.subarray(from, to));
+      if (to > from) chunks.push(octets.subarray(from, to));
     };
     const view = toDataView(octets);
     for (let i = 0; i < octets.length; i += 1) {
@@ -83,16 +83,16 @@ export class BodyReader {
         else state = this.#nextTextState(octet);
       } else if (octet === LF) {
         this.#state = 'start';
-        return { pieces, end: i + 1 };
+        return { chunks, end: i + 1 };
       } else {
-        if (i === 0) pieces.push(Uint8Array.of(CR));
+        if (i === 0) chunks.push(Uint8Array.of(CR));
         state = this.#afterBareCr(octet);
       }
     }
     // Hold back a CR that follows the dot at the end of a chunk: it may be part of the terminator.
     emit(state === 'dot-cr' ? from : octets.length);
     this.#state = state;
-    return { pieces, end: -1 };
+    return { chunks, end: -1 };
   }
 
   /** Call at the end of a BDAT message, where a trailing CR is bare. */

@@ -1,7 +1,7 @@
 /** What all sessions of the receiving process share. */
 
 import type { LogHead } from '#domain/formats/smtp/envelope.ts';
-import type { SecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
+import type { SpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
@@ -21,7 +21,7 @@ export interface ReceiveContext {
   /** Includes the limits from the event log, which can change, so do not cache it. */
   readonly settings: Settings;
   readonly spool: SpoolWriter;
-  readonly secondCopy: SecondCopy;
+  readonly replicator: SpoolReplicator;
   readonly journal: Journal;
   readonly log: Log;
   readonly recipients: RecipientPolicy;

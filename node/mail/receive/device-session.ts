@@ -18,7 +18,7 @@ const VERB_CHARS = 4;
 
 export interface DeviceAuthentication {
   readonly device: RegisteredDevice;
-  readonly by: NonNullable<SessionInfo['provenBy']>;
+  readonly method: NonNullable<SessionInfo['provenBy']>;
 }
 
 /** Both change during a session, by XCLIENT and by STARTTLS. */
@@ -59,22 +59,22 @@ export class DeviceSession {
       const isSessionKey = (key: Buffer): boolean =>
         passwords.some(({ verifier }) => verifier.storedKey.equals(key));
       return device && validVerifiers(device).some(({ storedKey }) => isSessionKey(storedKey))
-        ? { device, by: 'password' }
+        ? { device, method: 'password' }
         : null;
     }
     const byCertificate = clientCertificate && devices.findByCertificate(clientCertificate, peerAddress);
-    if (byCertificate) return { device: byCertificate, by: 'certificate' };
+    if (byCertificate) return { device: byCertificate, method: 'certificate' };
     const byAddress = zone === 'inside' ? devices.findByAddress(peerAddress) : null;
-    return byAddress && { device: byAddress, by: 'address' };
+    return byAddress && { device: byAddress, method: 'address' };
   }
 
   /** Takes the result of a SASL exchange, and returns the reply to it. */
-  finishAuth(name: string, outcome: RegisteredDevice | 'wrong' | 'wait'): Reply {
+  finishAuth(name: string, outcome: RegisteredDevice | 'wrong' | 'throttled'): Reply {
     if (typeof outcome !== 'string') {
       this.#authenticatedDevice = outcome;
       return REPLIES.authenticated;
     }
-    const isLocked = outcome === 'wait';
+    const isLocked = outcome === 'throttled';
     const { device = null, reason } = this.#access.devices.explainRejection(name, this.#client.remoteAddress);
     this.recordRejection(device, isLocked ? 'locked' : reason);
     return isLocked ? REPLIES.authTemporaryFailure : REPLIES.wrongPassword;
@@ -111,20 +111,20 @@ export class DeviceSession {
   }
 
   /** Checks From too, because recipients see it and signatures are made for it. */
-  headerCheck({ device, by }: DeviceAuthentication): HeaderCheck {
+  headerCheck({ device, method }: DeviceAuthentication): HeaderCheck {
     return (octets) => {
       const header = parseHeader(octets, 0);
       const from = parseFrom(header?.fields ?? []);
       // Without From, the envelope sender applies.
       const isMissing = header !== null && !from.ok && from.reason === 'from-missing';
-      const isAllowed = from.ok ? device.maySendAs(from.address.text) : isMissing;
+      const isAllowed = from.ok ? device.maySendAs(from.addressError.text) : isMissing;
       // A device that may send as anyone may also send a malformed From.
       if (!isAllowed && !device.maySendAs('anybody@anywhere.invalid')) {
-        this.recordRejection(device, 'sender', `From ${from.ok ? from.address.text : '?'}`);
+        this.recordRejection(device, 'sender', `From ${from.ok ? from.addressError.text : '?'}`);
         return REPLIES.senderNotAllowed;
       }
       this.#access.messageCounts.add(device.name, Date.now());
-      this.#access.activity.recordSubmission(device.name, this.#client.remoteAddress, by);
+      this.#access.activity.recordSubmission(device.name, this.#client.remoteAddress, method);
       return null;
     };
   }

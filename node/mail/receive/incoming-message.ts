@@ -9,7 +9,7 @@ import { inspectForTransport } from '#domain/formats/mime/findings.ts';
 import { HEADER_BYTES_MAX, HEADER_FIELDS_MAX } from '#domain/formats/mime/header.ts';
 import { asBuffer } from '#domain/formats/mime/text.ts';
 import type { Envelope, SessionInfo, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { IncomingMail } from '#node/storage/spool/incoming-mail.ts';
+import type { IncomingSpoolFile } from '#node/storage/spool/incoming-spool-file.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { SpoolError } from '#node/storage/spool/spool-writer.ts';
 import { type CloudConnection, identifyCloudTenant } from './cloud/identify-tenant.ts';
@@ -38,7 +38,7 @@ export class IncomingMessage implements MessageSink {
   readonly spoolId: string;
   readonly #context: ReceiveContext;
   #transaction: ClosedTransaction;
-  readonly #spoolFile: IncomingMail;
+  readonly #spoolFile: IncomingSpoolFile;
   /** The data buffered until the end of the header; null afterwards. */
   #head: Uint8Array[] | null = [];
   #headBytes = 0;
@@ -50,14 +50,14 @@ export class IncomingMessage implements MessageSink {
   constructor(context: ReceiveContext, transaction: ClosedTransaction) {
     this.#context = context;
     this.#transaction = transaction;
-    const { node, epoch } = context.secondCopy.idPrefix();
+    const { node, epoch } = context.replicator.idPrefix();
     this.spoolId = newSpoolId(node, epoch, transaction.session.receivedAtMs);
     const provisionalHeader = this.#buildHeader(Number.MAX_SAFE_INTEGER, transaction.session.receivedAtMs);
     const headerBytes =
       Buffer.byteLength(JSON.stringify(provisionalHeader)) + HEADER_SLACK_BYTES + this.spoolId.length;
     const { hostname } = context.settings;
     const cloudBytes = transaction.cloud ? CLOUD_SLACK_BYTES : 0;
-    this.#spoolFile = context.spool.incoming(this.spoolId, headerBytes + hostname.length + cloudBytes);
+    this.#spoolFile = context.spool.createFile(this.spoolId, headerBytes + hostname.length + cloudBytes);
   }
 
   /** For a message from a cloud provider, this changes once the header has identified the tenant. */
@@ -76,22 +76,22 @@ export class IncomingMessage implements MessageSink {
 
   /** False if another gateway may have taken over this message. The epoch is a counter in each spool id that a takeover increments. */
   get isCurrent(): boolean {
-    const { node, epoch } = this.#context.secondCopy.idPrefix();
+    const { node, epoch } = this.#context.replicator.idPrefix();
     return this.spoolId.startsWith(`${node}.${epoch}.`);
   }
 
   /** A returned promise signals backpressure; it never rejects. */
-  push(piece: Uint8Array): Promise<void> | undefined {
-    this.#sizeBytes += piece.length;
+  push(chunk: Uint8Array): Promise<void> | undefined {
+    this.#sizeBytes += chunk.length;
     if (this.#rejection !== null) return undefined;
     if (this.#sizeBytes > this.#context.settings.receive.sizeBytesMax) return this.reject(REPLIES.tooBig);
-    if (this.#head === null) return this.#spoolFile.push(piece);
-    this.#head.push(piece);
-    this.#headBytes += piece.length;
-    const end = this.#headerEnd.find(piece);
+    if (this.#head === null) return this.#spoolFile.push(chunk);
+    this.#head.push(chunk);
+    this.#headBytes += chunk.length;
+    const end = this.#headerEnd.find(chunk);
     if (end === -1 && this.#headBytes <= HEADER_BYTES_MAX) return undefined;
     if (end === -1 || end > HEADER_BYTES_MAX) return this.reject(REPLIES.headerTooLong);
-    return this.#processHeader(this.#head.length === 1 ? asBuffer(piece) : Buffer.concat(this.#head), end);
+    return this.#processHeader(this.#head.length === 1 ? asBuffer(chunk) : Buffer.concat(this.#head), end);
   }
 
   /** Rejects the message and releases its resources. Only the first rejection counts. */
@@ -114,7 +114,7 @@ export class IncomingMessage implements MessageSink {
       logHead: this.#context.logHead(),
     };
     try {
-      const replicate = this.#context.secondCopy.spoolingHook(this.spoolId);
+      const replicate = this.#context.replicator.spoolingHook(this.spoolId);
       await this.#context.spool.commit(this.#spoolFile, header, replicate);
     } catch (error) {
       if (!(error instanceof SpoolError)) throw error;

@@ -21,7 +21,7 @@ const LABEL_BYTES_MAX = 64;
  */
 export type RepairScope = 'all' | 'unambiguous' | 'body';
 
-/** Use one instance per message and pass it the pieces in order. */
+/** Use one instance per message and pass it the chunks in order. */
 export class LineEndRepair {
   readonly #scope: RepairScope;
   readonly #headerEnd = new HeaderEndFinder();
@@ -39,10 +39,10 @@ export class LineEndRepair {
     this.#scope = scope;
   }
 
-  /** `hasBareLineEnd`: in this piece or an earlier one. Returns null if the message must be rejected. */
-  repair(piece: Uint8Array, hasBareLineEnd: boolean): Uint8Array | null {
-    if (!hasBareLineEnd) this.#crCount = piece.at(-1) === CR ? 1 : 0;
-    const repaired = hasBareLineEnd ? this.#rewrite(piece) : piece;
+  /** `hasBareLineEnd`: in this chunk or an earlier one. Returns null if the message must be rejected. */
+  repair(chunk: Uint8Array, hasBareLineEnd: boolean): Uint8Array | null {
+    if (!hasBareLineEnd) this.#crCount = chunk.at(-1) === CR ? 1 : 0;
+    const repaired = hasBareLineEnd ? this.#rewrite(chunk) : chunk;
     if (repaired === null || this.#scope === 'all') return repaired;
     if (this.#headerBytes === Number.POSITIVE_INFINITY) {
       const end = this.#headerEnd.find(repaired);
@@ -61,11 +61,11 @@ export class LineEndRepair {
     return this.#crCount === 0 ? new Uint8Array() : this.repair(Uint8Array.of(LF), true);
   }
 
-  #rewrite(piece: Uint8Array): Uint8Array | null {
-    const out = Buffer.allocUnsafe(2 * (piece.length + this.#crCount));
+  #rewrite(chunk: Uint8Array): Uint8Array | null {
+    const out = Buffer.allocUnsafe(2 * (chunk.length + this.#crCount));
     let length = 0;
     let crCount = this.#crCount;
-    for (const byte of piece) {
+    for (const byte of chunk) {
       if (byte === CR) {
         if (crCount === 0) out[length++] = CR;
         crCount += 1;
@@ -86,13 +86,13 @@ export class LineEndRepair {
     return out.subarray(0, length);
   }
 
-  #findBinaryLabel(piece: Buffer): void {
+  #findBinaryLabel(chunk: Buffer): void {
     if (this.#hasBinaryPart) return;
     // Fast pre-check: Base64 has no colon, and `inary` matches both `binary` and `Binary`.
-    const mayHaveLabel = piece.includes(':') && (piece.includes('inary') || piece.includes('INARY'));
-    const text = piece.toString('latin1', 0, mayHaveLabel ? piece.length : LABEL_BYTES_MAX);
+    const mayHaveLabel = chunk.includes(':') && (chunk.includes('inary') || chunk.includes('INARY'));
+    const text = chunk.toString('latin1', 0, mayHaveLabel ? chunk.length : LABEL_BYTES_MAX);
     this.#hasBinaryPart = BINARY_LABEL.test(this.#tail + text);
-    const end = piece.toString('latin1', Math.max(0, piece.length - LABEL_BYTES_MAX));
+    const end = chunk.toString('latin1', Math.max(0, chunk.length - LABEL_BYTES_MAX));
     this.#tail = (this.#tail + end).slice(-LABEL_BYTES_MAX);
   }
 }

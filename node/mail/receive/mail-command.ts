@@ -32,10 +32,13 @@ const BODIES: readonly Envelope['body'][] = ['7BIT', '8BITMIME', 'BINARYMIME'];
 const reject = (reply: Reply): { readonly ok: false; readonly reply: Reply } => ({ ok: false, reply });
 
 /** `text` is everything after `MAIL`. */
-export function parseMail(text: string, offer: Pick<Offer, 'requireTls'>): Parsed<Sender> {
+export function parseMail(
+  text: string,
+  capabilities: Pick<ServerCapabilities, 'requireTls'>,
+): Parsed<Sender> {
   const split = splitPath(text, /^ FROM:/i);
   if (split === null) return reject(REPLIES.senderSyntax);
-  const supported = offer.requireTls ? [...MAIL_PARAMETERS, 'REQUIRETLS'] : MAIL_PARAMETERS;
+  const supported = capabilities.requireTls ? [...MAIL_PARAMETERS, 'REQUIRETLS'] : MAIL_PARAMETERS;
   const parameters = readParameters(split.rest, supported);
   if ('code' in parameters) return reject(parameters);
   const smtpUtf8 = parameters.has('SMTPUTF8');
@@ -155,7 +158,7 @@ const AUTH_PARAMETER = /^(MAIL FROM: *<(?:"(?:[^"\\]|\\.)*"|[^">])*>(?: \S+)*?) 
 export const withoutAuthParameter = (command: Buffer): Buffer =>
   Buffer.from(command.toString('latin1').replace(AUTH_PARAMETER, '$1'), 'latin1');
 
-export interface Offer {
+export interface ServerCapabilities {
   readonly sizeBytesMax: number;
   readonly recipientsMax: number;
   /** STARTTLS is possible, and the connection is not encrypted yet. */
@@ -165,7 +168,12 @@ export interface Offer {
 }
 
 /** The extensions advertised in the EHLO reply (RFC 5321 §4.1.1.1). */
-export function offeredExtensions({ sizeBytesMax, recipientsMax, startTls, requireTls }: Offer): string[] {
+export function offeredExtensions({
+  sizeBytesMax,
+  recipientsMax,
+  startTls,
+  requireTls,
+}: ServerCapabilities): string[] {
   const extensions = ['PIPELINING', `SIZE ${sizeBytesMax}`, '8BITMIME', 'SMTPUTF8', 'CHUNKING', 'BINARYMIME'];
   extensions.push('ENHANCEDSTATUSCODES', 'DSN', 'CHECKPOINT', 'ETRN', `LIMITS RCPTMAX=${recipientsMax}`); // RFC 9422
   if (startTls) extensions.push('STARTTLS');

@@ -19,8 +19,8 @@ export function createDataConsumer(
 ): ByteConsumer {
   return {
     consume(chunk) {
-      const { pieces, end } = lines.reader.read(chunk);
-      const backpressure = pushAll(sink, pieces, lines);
+      const { chunks, end } = lines.reader.read(chunk);
+      const backpressure = pushAll(sink, chunks, lines);
       if (end !== NEEDS_MORE) return onEnd().then(() => end);
       return backpressure ? backpressure.then(() => NEEDS_MORE) : NEEDS_MORE;
     },
@@ -43,7 +43,7 @@ export function createChunkConsumer(
       const part = chunk.subarray(0, remaining);
       remaining -= part.length;
       const backpressure = lines
-        ? sink && pushAll(sink, lines.reader.read(part).pieces, lines)
+        ? sink && pushAll(sink, lines.reader.read(part).chunks, lines)
         : sink?.push(part);
       if (remaining === 0) return onEnd().then(() => part.length);
       return backpressure ? backpressure.then(() => NEEDS_MORE) : NEEDS_MORE;
@@ -59,12 +59,12 @@ export function endChunks(sink: MessageSink, { reader, repair }: LineHandling): 
 
 function pushAll(
   sink: MessageSink,
-  pieces: readonly Uint8Array[],
+  chunks: readonly Uint8Array[],
   { reader, repair }: LineHandling,
 ): Promise<void> | undefined {
   if (reader.hasBareLineEnd && repair === null) return sink.reject(REPLIES.bareLineEnds);
   let backpressure: Promise<void> | undefined;
-  for (const piece of pieces) {
+  for (const piece of chunks) {
     backpressure = push(sink, repair ? repair.repair(piece, reader.hasBareLineEnd) : piece) ?? backpressure;
   }
   return backpressure;

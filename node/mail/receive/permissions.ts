@@ -17,7 +17,7 @@ export function receivePermissions(settings: Settings, layout: Layout): string[]
     read: [
       layout.spoolPublicKey,
       layout.receivePolicy,
-      layout.receivePolicyUntil, // When the published policy files expire.
+      layout.policyLeaseFile, // When the published policy files expire.
       layout.receiveDevices,
       layout.receiveConnectionRules,
       layout.receiveCloud,

@@ -4,7 +4,7 @@
  * Cheap checks come first and DNS last. Each function returns a rejection, or null to proceed.
  */
 
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import type { SessionInfo } from '#domain/formats/smtp/envelope.ts';
 import type { ClientConnection, CompiledRule } from '#domain/mail/connection-rules/compiled-rules.ts';
 import { type DnsCheck, resolveDnsChecks } from '#domain/mail/connection-rules/receive-limits.ts';
@@ -33,7 +33,8 @@ export function checkConnection(context: ReceiveContext, connection: ClientConne
   if (findRule === null) return policy.isUnreadable() ? REPLIES.notAccepting : null;
   const matchedRule = findRule(connection);
   const rejection =
-    matchedRule && (matchedRule.connection ?? checkRate(rates, matchedRule, 'connections', connection.peer));
+    matchedRule &&
+    (matchedRule.connectRejection ?? checkRate(rates, matchedRule, 'connections', connection.peer));
   if (rejection) traceConnection(context, connection, rejection, matchedRule.rule.name);
   return rejection;
 }
@@ -90,7 +91,7 @@ export async function checkMailFrom(
   const subjects: Partial<Record<DnsCheck, string>> = {};
   if (!isPrivate(facts.peerAddress))
     Object.assign(subjects, { peerName: facts.peerAddress, heloName: facts.helo });
-  const domain = sender === null ? null : domainOf(sender);
+  const domain = sender === null ? null : getDomain(sender);
   if (domain !== null && context.recipients.isLocalDomain(domain) !== true) subjects.senderDomain = domain;
   return checkDns(context, rule, facts.zone, subjects);
 }
@@ -110,7 +111,7 @@ export async function checkRcptTo(
       rule.checkRecipient(address) ??
       checkRate(context.rates, rule, 'recipients', facts.peerAddress));
   if (rejection) return rejection;
-  const domain = domainOf(address);
+  const domain = getDomain(address);
   const isExternal =
     context.recipients.isLocalDomain(domain) === false && !isGatewayName(context.settings, domain);
   // Relaying from outside is rejected anyway.

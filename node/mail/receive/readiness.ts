@@ -10,7 +10,7 @@ export function notReadyReason(context: ReceiveContext): NotReadyReason | null {
   const spool = context.spool.getState(0);
   if (spool === 'broken') return 'disk-failed';
   if (!context.acceptsMail()) return 'run-level';
-  if (!context.secondCopy.accepting()) return 'drained';
+  if (!context.replicator.isAccepting()) return 'drained';
   if (context.lacksReplicaTarget()) return 'no-second-copy';
   return spool === 'full' ? 'disk-full' : null;
 }

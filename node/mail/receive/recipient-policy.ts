@@ -46,20 +46,20 @@ export interface RecipientPolicy {
 }
 
 export function openRecipientPolicy(
-  layout: Pick<Layout, 'receivePolicy' | 'receivePolicyUntil' | 'policyUntilSocket'>,
+  layout: Pick<Layout, 'receivePolicy' | 'policyLeaseFile' | 'policyLeaseSocket'>,
   log: Log,
 ): RecipientPolicy {
   const current = watchPublishedFile(layout.receivePolicy, parseSnapshot, log);
   let pending: Promise<string | null> | null = null; // Shared by concurrent callers.
   return {
     async isUpToDate() {
-      pending ??= readValue(layout.policyUntilSocket).finally(() => {
+      pending ??= readValue(layout.policyLeaseSocket).finally(() => {
         pending = null;
       });
       const untilMs = Number(await pending);
       current(0); // A maximum age of 0 forces a reload.
 
-      return Date.now() < untilMs || readTextIfExists(layout.receivePolicyUntil) === null;
+      return Date.now() < untilMs || readTextIfExists(layout.policyLeaseFile) === null;
     },
     isLocalDomain: (domain) => current()?.checks.has(domain) ?? null,
     homeDomain(hostname) {

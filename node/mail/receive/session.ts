@@ -433,8 +433,8 @@ export class ReceiveSession extends SMTPConnection {
     if (!syntaxOk) return REPLIES.syntax;
     if (!this.#transaction) return REPLIES.mailFirst;
     // The client may have connected while the gateway was still ready.
-    const { acceptsMail, secondCopy, lacksReplicaTarget } = this.#context;
-    if (!this.#transfer.isOpen && (!acceptsMail() || !secondCopy.accepting() || lacksReplicaTarget()))
+    const { acceptsMail, replicator, lacksReplicaTarget } = this.#context;
+    if (!this.#transfer.isOpen && (!acceptsMail() || !replicator.isAccepting() || lacksReplicaTarget()))
       return REPLIES.notAccepting;
     return this.#transaction.hasRecipients ? null : REPLIES.recipientFirst;
   }
@@ -452,7 +452,7 @@ export class ReceiveSession extends SMTPConnection {
     const facts = this.#connectionFacts();
     const deviceAuth = this.#authenticatedDevice(facts);
     return deviceAuth
-      ? { ...facts, zone: 'inside', authenticatedAs: deviceAuth.device.name, provenBy: deviceAuth.by }
+      ? { ...facts, zone: 'inside', authenticatedAs: deviceAuth.device.name, provenBy: deviceAuth.method }
       : facts;
   }
 

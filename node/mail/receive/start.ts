@@ -10,11 +10,11 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createSecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
+import { createSpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
 import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { resolveHealthEndpoint } from '#node/platform/config/listening-ports.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { followRunLevel } from '#node/platform/levels/run-level.ts';
+import { watchRunLevel } from '#node/platform/levels/run-level.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
@@ -68,9 +68,9 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const journal = shutdown.add(openJournal(layout.trace, 'receive', { onError }));
   let stopping = false;
   let lacksReplicaTarget = false;
-  const runLevel = followRunLevel(layout, log);
-  const secondCopy = shutdown.add(createSecondCopy(layout, settings.node, log));
-  shutdown.add(spool); // Closed before `secondCopy`, which its last commits need.
+  const runLevel = watchRunLevel(layout, log);
+  const replicator = shutdown.add(createSpoolReplicator(layout, settings.node, log));
+  shutdown.add(spool); // Closed before `replicator`, which its last commits need.
   const deviceAccess = openDeviceAccess(layout, log);
   shutdown.add(deviceAccess.activity);
   const policy = openPolicyFile(layout, settings, log);
@@ -84,7 +84,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     rates: new RateLimiter(),
     dns: createDnsChecker(settings.fetch.resolver),
     spool,
-    secondCopy,
+    replicator,
     journal,
     log,
     recipients: openRecipientPolicy(layout, log),
@@ -112,9 +112,9 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     for (const server of servers) server.useCertificate(renewed);
   });
   // Other gateways are found within seconds of starting. It is better to listen later than to defer the first messages.
-  await waitUntil(REPLICA_WAIT_MS, () => secondCopy.isReady());
+  await waitUntil(REPLICA_WAIT_MS, () => replicator.isReady());
   const checkReplicaTargets = async (): Promise<void> => {
-    lacksReplicaTarget = await secondCopy.lacksHolder();
+    lacksReplicaTarget = await replicator.lacksReplicaTarget();
   };
   await checkReplicaTargets();
   shutdown.add(

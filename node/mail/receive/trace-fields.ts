@@ -15,7 +15,7 @@ import { asBuffer } from '#domain/formats/mime/text.ts';
 import type { Envelope, SessionInfo } from '#domain/formats/smtp/envelope.ts';
 import { FROM_OUTSIDE } from '#domain/mail/author.ts';
 
-export interface HeaderFacts {
+export interface HeaderSummary {
   /** The number of fields before the first line that is not one. */
   readonly fields: number;
   readonly receivedLines: number;
@@ -47,7 +47,7 @@ export class HeaderEndFinder {
   }
 }
 
-export function readHeader(header: Buffer): HeaderFacts {
+export function readHeader(header: Buffer): HeaderSummary {
   let fields = 0;
   let fieldsEnded = false;
   let receivedLines = 0;
@@ -55,7 +55,7 @@ export function readHeader(header: Buffer): HeaderFacts {
   let hasDate = false;
   let hasFrom = false;
   let hasKnownName = header.length === 0; // The message then starts with its own empty line.
-  let startsWith: HeaderFacts['startsWith'] = 'field';
+  let startsWith: HeaderSummary['startsWith'] = 'field';
   for (let at = 0; at < header.length; ) {
     const found = header.indexOf(CRLF, at);
     const end = found === -1 ? header.length : found;
@@ -91,7 +91,7 @@ export interface GeneratedFields {
 }
 
 export function buildTraceFields(
-  facts: HeaderFacts,
+  facts: HeaderSummary,
   hostname: string,
   spoolId: string,
   envelope: Pick<Envelope, 'smtpUtf8' | 'sender'>,

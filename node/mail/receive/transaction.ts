@@ -7,10 +7,10 @@ import { isGatewayName } from '#node/platform/service-address/gateway-names.ts';
 import { type CloudConnection, recogniseCloud } from './cloud/identify-tenant.ts';
 import type { ReceiveContext } from './context.ts';
 import type { ClosedTransaction, HeaderCheck, IncomingMessage } from './incoming-message.ts';
-import { type Offer, parseMail, parseRecipient, type Sender } from './mail-command.ts';
+import { parseMail, parseRecipient, type Sender, type ServerCapabilities } from './mail-command.ts';
 import { REPLIES, type Reply } from './replies.ts';
 
-type Facts = Omit<SessionInfo, 'receivedAtMs'>;
+type SessionDetails = Omit<SessionInfo, 'receivedAtMs'>;
 
 type BeginResult =
   | { readonly ok: true; readonly reply: Reply; readonly transaction: Transaction }
@@ -22,7 +22,7 @@ const COMMAND_CHARS = 4;
 export class Transaction {
   readonly #headerChecks: HeaderCheck[] = [];
   readonly #sender: Sender;
-  readonly #session: Facts;
+  readonly #session: SessionDetails;
   readonly #context: ReceiveContext;
   readonly #recipients = new Map<string, EnvelopeRecipient>();
   readonly #cloud: CloudConnection | null;
@@ -32,7 +32,7 @@ export class Transaction {
   readonly #nameLookup: Promise<string | null> | null;
   #peerName: string | null = null;
 
-  private constructor(sender: Sender, session: Facts, context: ReceiveContext) {
+  private constructor(sender: Sender, session: SessionDetails, context: ReceiveContext) {
     this.#sender = sender;
     this.#session = session;
     this.#context = context;
@@ -43,8 +43,8 @@ export class Transaction {
 
   static begin(
     command: Buffer,
-    offer: Pick<Offer, 'requireTls'>,
-    session: Facts,
+    offer: Pick<ServerCapabilities, 'requireTls'>,
+    session: SessionDetails,
     context: ReceiveContext,
   ): BeginResult {
     const text = decodeArguments(command);
@@ -216,11 +216,11 @@ export class Transaction {
 }
 
 function detectCloudConnection(
-  session: Facts,
+  session: SessionDetails,
   { cloudPeers, reportUnverified }: ReceiveContext,
 ): CloudConnection | null {
   const recognition = recogniseCloud(cloudPeers(), session);
-  if (recognition.kind === 'doubtful')
+  if (recognition.kind === 'unverified')
     reportUnverified(recognition.server, recognition.problem, session.peerAddress);
   return recognition.kind === 'cloud' ? recognition.connection : null;
 }
@@ -247,7 +247,7 @@ function checkStorage(declaredBytes: number, context: ReceiveContext): Reply | n
 /** Traces a rejected command with its text, so that an operator can see whose message it was. `extra` adds fields to the record. */
 export function traceRejection(
   context: ReceiveContext,
-  session: Facts,
+  session: SessionDetails,
   reply: Reply,
   command: Buffer,
   sender: string | null,
@@ -264,7 +264,7 @@ export function traceRejection(
   });
 }
 
-function buildTraceRecordFields(session: Facts, reply: Reply, event: 'received' | 'refused') {
+function buildTraceRecordFields(session: SessionDetails, reply: Reply, event: 'received' | 'refused') {
   return {
     atMs: Date.now(),
     event,

@@ -5,7 +5,7 @@ import {
   createRetryPolicyLookup,
   createRouter,
   createRowFinder,
-  domainOf,
+  getDomain,
   type HopTarget,
   type RouteRow,
 } from './mailer-table.ts';
@@ -61,7 +61,7 @@ export function explainRoute(
   return {
     address,
     row: first,
-    pattern: first === null ? domainOf(address) : (send.routes[first - 1]?.domain ?? ''),
+    pattern: first === null ? getDomain(address) : (send.routes[first - 1]?.domain ?? ''),
     ...(via !== undefined && { name: via }),
     ...(named.length > 0 && { named }),
     passedOver,

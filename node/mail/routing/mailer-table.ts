@@ -91,7 +91,7 @@ export function bindToTlsLevel(
   // An unknown route makes the message wait, as it does any other.
   const canMeetLevel =
     spec.deferralReason !== undefined ||
-    (level === 'listed' ? spec.isApproved : isDirect(spec, domainOf(address)));
+    (level === 'listed' ? spec.isApproved : isDirect(spec, getDomain(address)));
   return canMeetLevel
     ? {
         ...spec,
@@ -108,7 +108,7 @@ const SMTP_PORT = 25;
 const PLAIN_DOMAIN = /^[a-z0-9.-]+\.[a-z]+$/;
 
 /** The domain of an address, in lower-case ASCII form. */
-export function domainOf(address: string): string {
+export function getDomain(address: string): string {
   const domain = address.slice(address.lastIndexOf('@') + 1).toLowerCase();
   if (domain.startsWith('[')) return domain; // RFC 5321 §4.1.3: address literal
   if (PLAIN_DOMAIN.test(domain)) return domain;
@@ -120,7 +120,7 @@ export function compilePattern(pattern: string): (address: string, domain: strin
   const lowerPattern = pattern.toLowerCase();
   if (lowerPattern === '*') return () => true;
   if (lowerPattern.includes('@')) {
-    const key = `${lowerPattern.slice(0, lowerPattern.lastIndexOf('@'))}@${domainOf(lowerPattern)}`;
+    const key = `${lowerPattern.slice(0, lowerPattern.lastIndexOf('@'))}@${getDomain(lowerPattern)}`;
     return (address, domain) =>
       `${address.slice(0, address.lastIndexOf('@')).toLowerCase()}@${domain}` === key;
   }
@@ -136,7 +136,7 @@ export function createRowFinder(rows: readonly RouteRow[]): (address: string) =>
     .filter(({ name }) => name === undefined)
     .map((row) => ({ row, matches: compilePattern(row.domain) }));
   return (address) => {
-    const domain = domainOf(address);
+    const domain = getDomain(address);
     return table.find(({ matches }) => matches(address, domain))?.row ?? null;
   };
 }
@@ -171,7 +171,7 @@ export function createRouter(rows: readonly RouteRow[], listener: DestinationSpe
   const findRow = createRowFinder(rows);
   return (address, requireTls, reentersGateway = false, header) => {
     if (reentersGateway && listener) return listener;
-    const domain = domainOf(address);
+    const domain = getDomain(address);
     const name = header?.route;
     const row = name === undefined ? findRow(address) : findNamedRoute(rows, name);
     if (row === null && name !== undefined) return unknownRoute(name);

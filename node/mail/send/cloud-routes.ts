@@ -10,7 +10,7 @@
 import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CLOUD_HEADERS } from '#domain/mail/cloud/cloud-routes.ts';
-import { type DestinationSpec, domainOf, type Router } from '#node/mail/routing/mailer-table.ts';
+import { type DestinationSpec, getDomain, type Router } from '#node/mail/routing/mailer-table.ts';
 import {
   createSmtpTlsOptions,
   MODERN_TLS,
@@ -81,7 +81,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
     address: string,
     { cloud }: QueueHeader,
   ): { route: CloudRoute; direction: Direction } | null {
-    const domain = domainOf(address);
+    const domain = getDomain(address);
     if (cloud?.test) {
       const testRoute = routes.find(({ name }) => name === cloud.test?.server);
       // `way` is the digest of the route that the test message was created for.

@@ -63,7 +63,7 @@ type JobResult = Awaited<ReturnType<Job['run']>>;
 /** Defers mail for a hosted domain without a usable MX. Its route is missing, and a bounce would lose its users' mail. */
 function deferIfUnrouted({ header }: Attempt, result: DeliveryResult): DeliveryResult {
   if (header.zone !== 'inside' || header.kind !== 'mail' || result.status !== '5.1.2') return result;
-  return localResult('later', '4.4.4', `no route for this domain in the mailer table: ${result.text}`);
+  return localResult('deferred', '4.4.4', `no route for this domain in the mailer table: ${result.text}`);
 }
 
 export function createDeliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
@@ -106,7 +106,7 @@ export function createDeliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
       onUnreachable(failure, untilMs) {
         release();
         const result = deferIfUnrouted(attempt, failure);
-        if (result.outcome === 'later') {
+        if (result.outcome === 'deferred') {
           attempt.unreachable = { key, untilMs };
           ports.onUnreachable(key);
         }
@@ -129,8 +129,8 @@ export function createDeliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
     tenant: DestinationSpec['tenant'],
   ): Promise<JobResult> {
     const message = cachedMessage ?? (await reopen(attempt));
-    if (message === 'later') {
-      const result = localResult('later', '4.3.0', 'queued message cannot be read at the moment');
+    if (message === 'deferred') {
+      const result = localResult('deferred', '4.3.0', 'queued message cannot be read at the moment');
       finishWith(attempt, progress, result);
       return 'done';
     }
@@ -139,15 +139,15 @@ export function createDeliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
       message && tenant ? withPrefix(message, tenant.prefixHeader(attempt.header)) : message;
     const payload =
       withTenantHeader && webmail ? toWebmailPayload(withTenantHeader, webmail) : withTenantHeader;
-    const end = payload === null ? 'unreadable' : await transmit(attempt, progress, slot, payload);
-    if (end === 'unreadable') {
+    const outcome = payload === null ? 'unreadable' : await transmit(attempt, progress, slot, payload);
+    if (outcome === 'unreadable') {
       attempt.unreadable = true;
-      attempt.lastAnswer = DAMAGED;
+      attempt.lastReply = DAMAGED;
       log.error({ queueId: attempt.queueId }, 'queued message is damaged; put on hold');
       finish(attempt, Promise.resolve());
       return 'done';
     }
-    return end;
+    return outcome;
   }
 
   async function transmit(
@@ -165,7 +165,7 @@ export function createDeliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
       onResults(results);
       for (const [position, index] of settled.entries()) {
         open.delete(index);
-        if (results[position]?.outcome === 'later') deferred.set(index, results[position]);
+        if (results[position]?.outcome === 'deferred') deferred.set(index, results[position]);
       }
       triesNextServer =
         !hasMore &&
@@ -195,13 +195,13 @@ export function createDeliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
   }
 
   /** Returns null if the file is damaged, and `later` on a system error such as running out of descriptors. */
-  async function reopen({ queueId }: Attempt): Promise<QueuedMessage | 'later' | null> {
+  async function reopen({ queueId }: Attempt): Promise<QueuedMessage | 'deferred' | null> {
     try {
       return await openQueuedMessage(ports.queueFilePath(queueId), ports.openBox);
     } catch (error) {
       if (error instanceof SealedFileError) return null;
       log.error({ queueId, error: (error as Error).message }, 'cannot open queued message');
-      return 'later';
+      return 'deferred';
     }
   }
 
@@ -233,7 +233,7 @@ function withPrefix(message: QueuedMessage, prefix: Buffer, skipBytes = 0): Queu
   }
   return {
     ...message,
-    facts: { ...message.facts, sizeBytes: message.facts.sizeBytes + growth },
+    contentInfo: { ...message.contentInfo, sizeBytes: message.contentInfo.sizeBytes + growth },
     contentSize: (form) => message.contentSize(form) + growth,
     content(form) {
       const content = message.content(form);

@@ -1,6 +1,6 @@
 /** A domain in a queue command or ETRN: `example.org`, or `.example.org` to include its subdomains (RFC 1985 §5.3.1). */
 
-import { domainOf } from '#node/mail/routing/mailer-table.ts';
+import { getDomain } from '#node/mail/routing/mailer-table.ts';
 import { type DeferredMessage, parseQueuedState } from './queue/state-journal.ts';
 
 export interface DomainPattern {
@@ -12,9 +12,9 @@ export interface DomainPattern {
 
 export function parseDomainPattern(pattern: string): DomainPattern {
   const includesSubdomains = /^[.@]/.test(pattern);
-  const domain = domainOf(`@${pattern.replace(/^[.@]+/, '')}`);
+  const domain = getDomain(`@${pattern.replace(/^[.@]+/, '')}`);
   const matches = (address: string): boolean => {
-    const addressDomain = domainOf(address);
+    const addressDomain = getDomain(address);
     return addressDomain === domain || (includesSubdomains && addressDomain.endsWith(`.${domain}`));
   };
   return {

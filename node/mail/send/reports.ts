@@ -89,7 +89,7 @@ export function createReportEnqueuer(
         ? await readOriginal(header.queueId, kind === 'failed' && header.returnsContent === true)
         : { headerBytes: Buffer.from(header.reportsOn, 'base64'), content: null };
     const queueId = `${header.queueId}.${serial}`;
-    const pieces = composeReport(
+    const chunks = composeReport(
       { ...report, recipients },
       queueId,
       sender,
@@ -104,7 +104,7 @@ export function createReportEnqueuer(
       envelope: {
         sender: null,
         recipients: [{ address: sender, notify: ['NEVER'] }], // RFC 3464 §2: no report about this one
-        body: pieces.every((piece) => isAscii(piece)) ? '7BIT' : '8BITMIME',
+        body: chunks.every((piece) => isAscii(piece)) ? '7BIT' : '8BITMIME',
         smtpUtf8: false,
         requireTls: false,
         dsn: {},
@@ -115,7 +115,7 @@ export function createReportEnqueuer(
       ...(kind === 'failed' && header.holdsBounce && { onHold: true }),
       traceId: header.traceId,
     };
-    await writer.write([{ header: reportHeader, pieces }]);
+    await writer.write([{ header: reportHeader, chunks }]);
     return queueId;
   };
 }

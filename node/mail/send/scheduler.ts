@@ -180,7 +180,7 @@ export function createScheduler(ports: SchedulerPorts): Scheduler {
     if (inMemory === null) message.close();
     for (const { spec, indices } of groups) {
       const destination = destinations.getOrCreate(spec);
-      const job = jobs.createJob(attempt, indices, message.facts.sizeBytes, inMemory, spec);
+      const job = jobs.createJob(attempt, indices, message.contentInfo.sizeBytes, inMemory, spec);
       attempt.withdrawals.push(() => destination.withdraw(job));
       destination.add(job);
     }
@@ -258,7 +258,7 @@ export function createScheduler(ports: SchedulerPorts): Scheduler {
       resumedDestinations?.add(spec.key);
       if (!destination.isFull) return true;
       attempt.unreachable = { key: spec.key, untilMs: 0 };
-      attempt.lastAnswer ||= 'waiting: many messages are queued for the same server';
+      attempt.lastReply ||= 'waiting: many messages are queued for the same server';
       return false;
     });
   }

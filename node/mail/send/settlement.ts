@@ -11,7 +11,7 @@ import {
   localResult,
   parseReplyResult,
 } from '#node/mail/smtp-client/delivery-result.ts';
-import type { ClockWatch } from '#node/platform/clock/clock-watch.ts';
+import type { ClockMonitor } from '#node/platform/clock/clock-watch.ts';
 import { type Cancellation, QUARANTINED, type QueuedState } from '#node/storage/queue/queue-state.ts';
 import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
 import type { FileRecycler } from '#node/storage/spool/spare-files.ts';
@@ -54,7 +54,7 @@ export interface SettlementPorts extends FollowUpPorts, FallbackPorts {
   readonly lifetimeMs: number;
   readonly queueFilePath: (queueId: string) => string;
   readonly spares: FileRecycler;
-  readonly clock: ClockWatch;
+  readonly clock: ClockMonitor;
 }
 
 export interface Settlement {
@@ -191,10 +191,10 @@ export function createSettlement(ports: SettlementPorts): Settlement {
     }
     const [accepted, acceptedResults] = withOutcome(indices, results, 'accepted');
     const [failed, failedResults] = withOutcome(indices, results, 'refused');
-    const [deferred, deferredResults] = withOutcome(indices, results, 'later');
+    const [deferred, deferredResults] = withOutcome(indices, results, 'deferred');
     const reportSerial = ([first]: readonly number[]): string => `${attempt.attempts}.${first ?? 0}`; // Unique, because a recipient has one final result per attempt.
     trace(attempt, 'delivered', addressesAt(attempt, accepted), acceptedResults[0]?.text ?? '', connection);
-    if (connection && !connection.offer.dsn)
+    if (connection && !connection.capabilities.dsn)
       await queueReport(attempt, 'relayed', accepted, acceptedResults, `r${reportSerial(accepted)}`);
     recordResults(attempt, accepted, acceptedResults);
     const { queueId, then: followUps } = attempt.header;
@@ -227,8 +227,8 @@ export function createSettlement(ports: SettlementPorts): Settlement {
     if (waiting.length === 0) return removeFromQueue(attempt.queueId);
     // The last deferral may have been for a recipient whom the next server has accepted since.
     const reasons = waiting.flatMap((index) => attempt.recipients[index]?.answer || []);
-    if (attempt.hasResult && !attempt.unreadable && !reasons.includes(attempt.lastAnswer))
-      attempt.lastAnswer = reasons.at(-1) ?? NOT_TRIED;
+    if (attempt.hasResult && !attempt.unreadable && !reasons.includes(attempt.lastReply))
+      attempt.lastReply = reasons.at(-1) ?? NOT_TRIED;
     if (attempt.held || attempt.unreadable)
       return journal.put({ ...toInterimState(attempt, now()), held: true });
     const step = planNextStep(
@@ -301,7 +301,7 @@ export function createSettlement(ports: SettlementPorts): Settlement {
     const isExternal = kind === 'mail' || (zone === 'outside' && kind !== 'copy');
     // A one-time code is of no use after its own expiry.
     const expiry = isExternal ? { heldUntilMs: Math.min(now() + ports.lifetimeMs, expiresAtMs) } : {};
-    ports.log.error({ queueId, answer: attempt.lastAnswer }, 'undeliverable report put on hold');
+    ports.log.error({ queueId, answer: attempt.lastReply }, 'undeliverable report put on hold');
     traceResults(attempt, 'held', waiting, getLastResults(attempt, waiting));
     await journal.put(toFinalState(attempt, { nextAtMs: now(), held: true, delayNotified, ...expiry }));
   }
@@ -314,7 +314,7 @@ export function createSettlement(ports: SettlementPorts): Settlement {
     const results = getLastResults(attempt, waiting);
     ports.log.warn({ queueId, why: reason }, 'undeliverable message quarantined');
     traceResults(attempt, 'held', waiting, results, { prefix });
-    attempt.lastAnswer = `${prefix}${results[0]?.text}`;
+    attempt.lastReply = `${prefix}${results[0]?.text}`;
     await journal.put(toFinalState(attempt, { nextAtMs: now(), held: true, delayNotified }));
   }
 
@@ -352,7 +352,7 @@ export function createSettlement(ports: SettlementPorts): Settlement {
       ports.log.warn({ queueId, error: error.message }, 'cannot remove the queue file of a finished message');
     });
     const spoolId = extractSpoolId(queueId);
-    if (spoolId !== null) progress.notify({ type: 'gone', spoolId, queueId });
+    if (spoolId !== null) progress.notify({ type: 'dequeued', spoolId, queueId });
   }
 
   return { applyResults, finishAttempt, removeFromQueue, removeExpired, dropFile };
@@ -364,7 +364,7 @@ interface TraceDetails {
   readonly operator?: Pick<SendTraceRecord, 'by' | 'reason'>;
 }
 
-const FOLLOW_UP_FAILED = localResult('later', '4.3.1', 'cannot queue the follow-up message at the moment');
+const FOLLOW_UP_FAILED = localResult('deferred', '4.3.1', 'cannot queue the follow-up message at the moment');
 
 /** Includes reports from other servers, which have no sender to bounce to. */
 function isReport({ header }: Attempt): boolean {
@@ -393,7 +393,7 @@ function recordResults(
 
 /** Keeps a rejected recipient queued, in case an operator releases the message. */
 function retainRejected(attempt: Attempt, index: number, result: DeliveryResult): void {
-  recordResult(attempt, index, { ...result, outcome: 'later' });
+  recordResult(attempt, index, { ...result, outcome: 'deferred' });
   attempt.unbounceable.add(index);
 }
 
@@ -401,10 +401,10 @@ function retainRejected(attempt: Attempt, index: number, result: DeliveryResult)
 function getLastResult(attempt: Attempt, index: number): DeliveryResult {
   const { answer: recipientReply, nextHop } = attempt.recipients[index] ?? {};
   const usesMessageReply = !recipientReply && attempt.recipients.every((other) => other.answer === '');
-  const text = (usesMessageReply ? attempt.lastAnswer : recipientReply) || NOT_TRIED;
+  const text = (usesMessageReply ? attempt.lastReply : recipientReply) || NOT_TRIED;
   const last = /^[45]\d\d[ -]/.test(text)
     ? parseReplyResult(text, false)
-    : localResult('later', '4.4.1', text);
+    : localResult('deferred', '4.4.1', text);
   // A 5xx that was treated as temporary, such as a 554 greeting, must not read as a failure in a delay notice.
   return { ...last, status: last.status.replace(/^5/, '4'), ...(nextHop && { nextHop }) };
 }

@@ -20,7 +20,7 @@ import { withStoredPasswords } from '#node/platform/config/route-passwords.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 import type { UnixListener } from '#node/platform/ipc/unix-listener.ts';
-import { followRunLevel } from '#node/platform/levels/run-level.ts';
+import { watchRunLevel } from '#node/platform/levels/run-level.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
@@ -112,7 +112,7 @@ export async function startSending(
     clock,
     log,
     enqueueFollowUps: (followUps) =>
-      writer.write(followUps.map(({ header, mail }) => ({ header, pieces: [Buffer.from(mail, 'base64')] }))),
+      writer.write(followUps.map(({ header, mail }) => ({ header, chunks: [Buffer.from(mail, 'base64')] }))),
     enqueueReport: createReportEnqueuer(
       writer,
       hostname,
@@ -136,7 +136,7 @@ export async function startSending(
   const findProvider = createProviderLookup(send.providers, connectionsMax, resolveWithSystemDns, now);
   const recordSession = createSessionRecorder(statistics);
   const nowNs = (): bigint => process.hrtime.bigint();
-  const runLevel = followRunLevel(layout, log);
+  const runLevel = watchRunLevel(layout, log);
   const fence = createDeliveryFence({ path: layout.sendFence, progress, nowNs, log });
   const common = { journal, settlement, fence, log };
   const scheduler = createScheduler({

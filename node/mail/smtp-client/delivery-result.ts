@@ -5,7 +5,7 @@
  */
 
 export interface DeliveryResult {
-  readonly outcome: 'accepted' | 'refused' | 'later';
+  readonly outcome: 'accepted' | 'refused' | 'deferred';
   /** RFC 3463, e.g. `5.1.1`. */
   readonly status: string;
   /** The reply or our own text, on one line and without control characters. */
@@ -29,22 +29,22 @@ function toSingleLine(text: string): string {
     .slice(0, TEXT_CHARS_MAX);
 }
 
-export function localResult(outcome: 'refused' | 'later', status: string, text: string): DeliveryResult {
+export function localResult(outcome: 'refused' | 'deferred', status: string, text: string): DeliveryResult {
   return { outcome, status, text: toSingleLine(text), remote: false };
 }
 
-const OUTCOMES = { '2': 'accepted', '4': 'later', '5': 'refused' } as const;
+const OUTCOMES = { '2': 'accepted', '4': 'deferred', '5': 'refused' } as const;
 const ENHANCED_STATUS_CODE = /^\d{3}[ -]([245])\.(\d{1,3}\.\d{1,3})(?:\s|$)/;
 
 /** `reply` has its continuation lines joined by LF. `isRcptReply`: it is the reply to RCPT TO. */
 export function parseReplyResult(reply: string, isRcptReply: boolean): DeliveryResult {
   const digit = reply.charAt(0);
   const text = toSingleLine(reply);
-  if (!/^[245]\d\d/.test(reply)) return { outcome: 'later', status: '4.5.0', text, remote: true };
+  if (!/^[245]\d\d/.test(reply)) return { outcome: 'deferred', status: '4.5.0', text, remote: true };
   const enhanced = ENHANCED_STATUS_CODE.exec(reply);
   // Old servers reply 552 to RCPT TO for "too many recipients", which is temporary (RFC 5321 §4.5.3.1.10).
   if (isRcptReply && reply.startsWith('552') && (enhanced === null || enhanced[2] === '5.3')) {
-    return { outcome: 'later', status: '4.5.3', text, remote: true };
+    return { outcome: 'deferred', status: '4.5.3', text, remote: true };
   }
   const outcome = OUTCOMES[digit as '2' | '4' | '5'];
   // An enhanced code whose class differs from the reply's is ignored.

@@ -47,7 +47,7 @@ export interface DialOptions {
   /** Per address. */
   readonly connectTimeoutMs: number;
   /** The servers already tried in this attempt, in the format of `formatServer`. */
-  readonly avoid: readonly string[];
+  readonly excludedServers: readonly string[];
   /** By default, the system chooses. */
   readonly source?: SourceAddressOptions | undefined;
 }
@@ -66,7 +66,7 @@ export async function dialHost(
 ): Promise<DialedConnection & { readonly server: string }> {
   const dialError = (status: string, error: unknown): DialError => {
     const { code, message } = error as NodeJS.ErrnoException;
-    return new DialError(localResult('later', status, `${host}:${port}: ${code ?? message}`));
+    return new DialError(localResult('deferred', status, `${host}:${port}: ${code ?? message}`));
   };
   const { source = {} } = options;
   let addresses = [host];
@@ -82,7 +82,7 @@ export async function dialHost(
   let lastError = dialError('4.4.1', new Error('no address is left to try'));
   for (const address of addresses) {
     const server = formatServer({ address, port });
-    if (options.avoid.includes(server)) continue;
+    if (options.excludedServers.includes(server)) continue;
     const localAddress = chooseBindAddress(address, source);
     try {
       const socket = await connectSocket(address, port, localAddress, options.connectTimeoutMs);

@@ -30,7 +30,7 @@ export async function openProbeSession(
     socket: connection.socket,
     hostname: connection.hostname,
     port: connection.port,
-    ownName: hostname,
+    heloName: hostname,
     tls: TLS_MODE_BY_LEVEL[spec.tls],
     tlsOptions: createTlsOptionsProvider(sendSettings.tlsCaFile ?? null)(spec.tls),
     timeouts: createCommandTimeouts(timeoutMs),
@@ -66,7 +66,11 @@ async function dialFirst(
   let failure: unknown = new Error('the route has no host for recipient verification');
   for (const { host, port } of targets) {
     try {
-      return await dialHost(host, port, { connectTimeoutMs: timeoutMs / targets.length, avoid: [], source });
+      return await dialHost(host, port, {
+        connectTimeoutMs: timeoutMs / targets.length,
+        excludedServers: [],
+        source,
+      });
     } catch (error) {
       failure = error;
     }

@@ -34,8 +34,8 @@ export interface EsmtpParameters {
 export const TLS_MODE_BY_LEVEL = {
   none: 'never',
   opportunistic: 'offered',
-  mandatory: 'demanded',
-  verified: 'demanded',
+  mandatory: 'required',
+  verified: 'required',
 } as const;
 
 export interface SessionOptions {
@@ -44,11 +44,11 @@ export interface SessionOptions {
   readonly hostname: string;
   readonly port: number;
   /** The name sent with EHLO. */
-  readonly ownName: string;
+  readonly heloName: string;
   /** The server came from DNS, so check that it is not this gateway, which would be a loop (RFC 5321 §5.1). */
   readonly isFromDns?: boolean;
-  /** `never`: no TLS; `offered`: TLS if available; `demanded`: TLS or failure. */
-  readonly tls: 'never' | 'offered' | 'demanded';
+  /** `never`: no TLS; `offered`: TLS if available; `required`: TLS or failure. */
+  readonly tls: 'never' | 'offered' | 'required';
   readonly tlsOptions: ConnectionOptions;
   /** Checks the certificate after the handshake. Returns null to proceed. */
   readonly verifyPeer?: ((socket: TLSSocket) => SessionError | null) | undefined;
@@ -81,14 +81,14 @@ export async function openSession(options: SessionOptions): Promise<SmtpSession>
     const extensions = await sendHello(plain, options);
     if (tls === 'never') return createSession(plain, extensions, timeouts);
     if (!extensions.has('STARTTLS')) {
-      if (tls === 'demanded') throw new SessionError('tls', 'the next hop offers no TLS', null, NO_STARTTLS);
+      if (tls === 'required') throw new SessionError('tls', 'the next hop offers no TLS', null, NO_STARTTLS);
       return createSession(plain, extensions, timeouts);
     }
     const reply = await command(plain, 'STARTTLS', timeouts.replyMs);
     if (!reply.startsWith('2')) {
       if (!/^[45]/.test(reply)) throw unexpectedReply('STARTTLS', reply);
       // The session continues, and the client decides whether to proceed without TLS (RFC 3207 §4).
-      if (tls === 'demanded' || reply.startsWith('421'))
+      if (tls === 'required' || reply.startsWith('421'))
         throw new SessionError('reply', 'no TLS', reply, NO_STARTTLS);
       return createSession(plain, extensions, timeouts);
     }
@@ -134,16 +134,16 @@ function expectSuccess(reply: string): void {
 
 /** Sends EHLO, falling back to HELO without extensions (RFC 5321 §3.2). */
 async function sendHello(channel: SmtpChannel, options: SessionOptions): Promise<Extensions> {
-  const { ownName, timeouts, tls, isFromDns = false } = options;
-  const reply = await command(channel, `EHLO ${ownName}`, timeouts.replyMs);
+  const { heloName, timeouts, tls, isFromDns = false } = options;
+  const reply = await command(channel, `EHLO ${heloName}`, timeouts.replyMs);
   const [, name = ''] = /^250[ -](\S+)/.exec(reply) ?? [];
-  if (isFromDns && name.toLowerCase() === ownName.toLowerCase())
+  if (isFromDns && name.toLowerCase() === heloName.toLowerCase())
     throw new SessionError('reply', LOOP_TEXT, null, LOOPS_BACK);
   if (reply.startsWith('250')) return parseExtensions(reply);
   // A second greeting, for example, would look like a server without STARTTLS.
   if (!/^[45]/.test(reply)) throw unexpectedReply('EHLO', reply);
-  if (reply.startsWith('421') || tls === 'demanded') throw new SessionError('reply', 'EHLO refused', reply);
-  expectSuccess(await command(channel, `HELO ${ownName}`, timeouts.replyMs));
+  if (reply.startsWith('421') || tls === 'required') throw new SessionError('reply', 'EHLO refused', reply);
+  expectSuccess(await command(channel, `HELO ${heloName}`, timeouts.replyMs));
   return new Map();
 }
 

@@ -29,11 +29,11 @@ export interface TransactionResult {
   /** One per recipient of the transmission, in order. */
   readonly results: readonly DeliveryResult[];
   /**
-   * `lost`: the session ended. `lost-unused`: it ended before the server asked for the content, which on a cached
+   * `lost`: the session ended. `lost-before-data`: it ended before the server asked for the content, which on a cached
    * connection says nothing about the message. `unreadable`: the content could not be read completely and was not
    * delivered.
    */
-  readonly end: 'replied' | 'lost' | 'lost-unused' | 'unreadable';
+  readonly termination: 'replied' | 'lost' | 'lost-before-data' | 'unreadable';
 }
 
 class UnreadableContentError extends Error {}
@@ -62,17 +62,17 @@ export async function transact(
     const result = rejection ?? toDataResult(await sendContent(session, content, encoder, timeouts));
     if (transmission.isBinary && isDataAccepted) await quitAfterBdat(session, forAllRecipients(result));
     else if (result.outcome !== 'accepted' && !socket.destroyed) await reset(session, timeouts);
-    return { results: forAllRecipients(result), end: socket.destroyed ? 'lost' : 'replied' };
+    return { results: forAllRecipients(result), termination: socket.destroyed ? 'lost' : 'replied' };
   } catch (error) {
     // Without the final dot, the next hop must discard what it has received (RFC 5321 §4.1.1.4).
     socket.destroy();
     if (error instanceof UnreadableContentError)
-      return { results: forAllRecipients(lostConnectionResult(error.message)), end: 'unreadable' };
+      return { results: forAllRecipients(lostConnectionResult(error.message)), termination: 'unreadable' };
     if (!(error instanceof SessionError)) throw error;
     if (error.kind === 'protocol') perRecipient.fill(null);
     const result = toErrorResult(error);
-    if (!isDataAccepted) return { results: forAllRecipients(result), end: 'lost-unused' };
-    return { results: forAllRecipients({ ...result, stage: 'data' }), end: 'lost' };
+    if (!isDataAccepted) return { results: forAllRecipients(result), termination: 'lost-before-data' };
+    return { results: forAllRecipients({ ...result, stage: 'data' }), termination: 'lost' };
   } finally {
     if ('destroy' in content) content.destroy(); // Releases the underlying file in all cases.
   }
@@ -84,12 +84,12 @@ const toDataResult = (reply: string): DeliveryResult => ({
 });
 
 function toErrorResult({ kind, message, reply }: SessionError): DeliveryResult {
-  if (kind === 'protocol') return localResult('later', '4.5.0', message);
+  if (kind === 'protocol') return localResult('deferred', '4.5.0', message);
   return reply === null ? lostConnectionResult(message) : parseReplyResult(reply, false);
 }
 
 function lostConnectionResult(reason: string): DeliveryResult {
-  return localResult('later', '4.4.2', `lost connection: ${reason}`);
+  return localResult('deferred', '4.4.2', `lost connection: ${reason}`);
 }
 
 /**

@@ -23,7 +23,7 @@ export interface NextHopCapabilities {
 }
 
 /** Facts about the content, computed lazily because each costs a pass over the message. */
-export interface ContentFacts {
+export interface ContentInfo {
   readonly sizeBytes: number;
   /** Whether any byte is above 127. */
   readonly hasEightBit: () => boolean;
@@ -63,7 +63,7 @@ const UNSENDABLE = /[\x00-\x1f\x7f<>]/; // Would break or change the command lin
 export function planTransmission(
   envelope: Envelope,
   recipients: readonly EnvelopeRecipient[],
-  content: ContentFacts,
+  content: ContentInfo,
   capabilities: NextHopCapabilities,
 ): Transmission | DeliveryResult {
   const rejection = checkNextHopSupport(envelope, content, capabilities);
@@ -105,7 +105,7 @@ export function checkSendableAddress(
 
 function checkNextHopSupport(
   envelope: Envelope,
-  content: ContentFacts,
+  content: ContentInfo,
   capabilities: NextHopCapabilities,
 ): DeliveryResult | null {
   if (capabilities.sizeBytesMax > 0 && content.sizeBytes > capabilities.sizeBytesMax)
@@ -122,7 +122,7 @@ function checkNextHopSupport(
 
 function chooseEncoding(
   envelope: Envelope,
-  content: ContentFacts,
+  content: ContentInfo,
   capabilities: NextHopCapabilities,
 ): ContentEncoding | DeliveryResult {
   const isBinary = envelope.body === 'BINARYMIME';

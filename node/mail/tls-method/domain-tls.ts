@@ -14,7 +14,7 @@ const POLICY_LIMITS = { timeoutMs: 15_000, bytesMax: 64 * 1024 };
 const HTTP_OK = 200;
 
 export interface DomainTlsPorts extends Pick<ProcessContext, 'settings' | 'layout' | 'log'> {
-  readonly fetch: Pick<FetchPort, 'secureRecords' | 'exchange'>;
+  readonly fetch: Pick<FetchPort, 'resolveSecureRecords' | 'exchange'>;
 }
 
 export interface DomainTls {
@@ -48,9 +48,9 @@ export async function lookUpDomainTls(
   return { ...sts, mx, hosts: await Promise.all(hosts) };
 }
 
-export function createFetchResolver(fetch: Pick<FetchPort, 'secureRecords'>): SecureDns {
+export function createFetchResolver(fetch: Pick<FetchPort, 'resolveSecureRecords'>): SecureDns {
   return async (name, type) => {
-    const result = await fetch.secureRecords({ name, type });
+    const result = await fetch.resolveSecureRecords({ name, type });
     if (result.kind !== 'ok') throw new DnsError(result.detail);
     return result;
   };

@@ -2,7 +2,7 @@
 
 import type { TlsFacts } from '#domain/policy/facts.ts';
 import { reason } from '#domain/policy/reasons.ts';
-import { compilePattern, createRouter, domainOf, isDirect } from '#node/mail/routing/mailer-table.ts';
+import { compilePattern, createRouter, getDomain, isDirect } from '#node/mail/routing/mailer-table.ts';
 import { getPeerAuthentication } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
@@ -58,7 +58,7 @@ export function createTlsLookup(ports: DomainTlsPorts): TlsLookup {
   }
 
   return async (address, { isCloudRouted, domainTls } = {}) => {
-    const domain = domainOf(address);
+    const domain = getDomain(address);
     if (exclusions.some((matches) => matches(address, domain)))
       return { level: null, cause: reason('cause.tls.excluded') };
     if (isCloudRouted) return { level: null, cause: reason('cause.tls.cloud'), routes };

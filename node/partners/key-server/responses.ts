@@ -19,9 +19,9 @@ export function sendLookupFailure(
   result: Exclude<LookupResult<unknown>, { kind: 'found' }>,
 ): FastifyReply {
   switch (result.kind) {
-    case 'nothing':
+    case 'not-found':
       return sendNotFound(reply);
-    case 'too-many':
+    case 'rate-limited':
       reply.header('retry-after', Math.ceil(result.waitMs / 1000));
       return sendText(reply, 429, 'Too many requests from your address. Please try again later.\n');
     case 'unavailable':

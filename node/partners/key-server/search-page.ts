@@ -19,12 +19,12 @@ export interface SearchState {
   readonly query: string;
   /** Null if there was no search, or the input is not an address. */
   readonly found: LookupResult<PublishedUser> | null;
-  readonly authorities: readonly PublishedCa[];
+  readonly cas: readonly PublishedCa[];
 }
 
-export function searchPage(pageContext: PageContext, { query, found, authorities }: SearchState): string {
+export function searchPage(pageContext: PageContext, { query, found, cas }: SearchState): string {
   const t = keyServerTexts(pageContext.language);
-  const anchors = authorities.filter(({ isAnchor }) => isAnchor);
+  const anchors = cas.filter(({ isAnchor }) => isAnchor);
   return page(
     pageContext,
     t('title'),
@@ -48,11 +48,11 @@ function problemAlert(language: Language, query: string, found: SearchState['fou
   switch (found.kind) {
     case 'found':
       return null;
-    case 'nothing':
+    case 'not-found':
       return alertBox(t('none', { address: query }));
     case 'unavailable':
       return alertBox(t('unavailable'));
-    case 'too-many':
+    case 'rate-limited':
       return alertBox(t('tooMany', { time: formatWait(language, found.waitMs) }));
   }
 }

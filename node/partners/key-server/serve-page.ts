@@ -73,9 +73,9 @@ export function servePage(
     const [pageContext, cas] = await Promise.all([buildPageContext(request), loadCas().catch(() => [])]);
     const found = address === null ? null : await lookUp(request.ip, () => keys.findByAddress({ address }));
     let status = 200;
-    if (found?.kind === 'too-many') status = 429;
+    if (found?.kind === 'rate-limited') status = 429;
     else if (found?.kind === 'unavailable') status = 503;
-    const text = searchPage(pageContext, { query, found, authorities: cas });
+    const text = searchPage(pageContext, { query, found, cas });
     return sendPage(reply, status, text);
   });
 

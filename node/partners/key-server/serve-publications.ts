@@ -16,7 +16,7 @@ import { sendNotFound } from './responses.ts';
 const CACHE_MS = 5_000;
 
 export function createCaCache(
-  keys: Pick<PublicKeysPort, 'authorities'>,
+  keys: Pick<PublicKeysPort, 'listCas'>,
   nowMs: () => number = () => performance.now(),
 ): () => Promise<readonly PublishedCa[]> {
   let revision: number | null = null;
@@ -25,9 +25,9 @@ export function createCaCache(
   let refreshing: Promise<void> = Promise.resolve();
 
   async function refresh(): Promise<void> {
-    const result = await keys.authorities({ knownRevision: revision });
+    const result = await keys.listCas({ knownRevision: revision });
     if (result === null) return;
-    ({ revision, authorities: cached } = result);
+    ({ revision, cas: cached } = result);
   }
 
   return async () => {
@@ -48,8 +48,8 @@ const AGE_MAX_S = 3600; // A revocation reaches all clients within an hour.
 /** Finds a file by its URL path. */
 export type PublicationFinder = (path: string) => Promise<Publication | null> | Publication | null;
 
-export function findPublication(authorities: readonly PublishedCa[], path: string): Publication | null {
-  const publications = authorities.flatMap(({ certificate, crl }) =>
+export function findPublication(cas: readonly PublishedCa[], path: string): Publication | null {
+  const publications = cas.flatMap(({ certificate, crl }) =>
     crl === null ? [certificate] : [crl, certificate],
   );
   return publications.find(({ paths }) => paths.includes(path)) ?? null;

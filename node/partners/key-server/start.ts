@@ -37,7 +37,7 @@ export const start: StartProcess = async (context) => {
       lookUp,
       log,
       findChallenge: (client, token) => lookUpChallenge(client, () => keys.keyAuthorization({ token })),
-      handleOcsp: (request) => ocsp.call('answer', { request }),
+      handleOcsp: (request) => ocsp.call('respond', { request }),
       lookUpStatus: createRateLimitedLookup((error) =>
         log.warn({ error: error.message }, 'OCSP request failed'),
       ),

@@ -1,6 +1,6 @@
 /** The branding and URLs that external users see of a mail domain, taken from its template. */
 
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { fillPlaceholders } from '#domain/kernel/text/custom-texts.ts';
 import type { ContactDetails } from '#domain/partners/notices/contact-details.ts';
@@ -25,7 +25,7 @@ const MESSAGE_PLACEHOLDERS = { sender: '', recipient: '', subject: '', date: '',
 
 /** Here and below, `domain` may also be an address. */
 export function getDomainTemplate({ users, pdf }: Models, domain: string): TemplateRecord {
-  const name = domainOf(domain).toLowerCase();
+  const name = getDomain(domain).toLowerCase();
   return pdf.getTemplate(name, users.findOrganisation(`@${name}`));
 }
 
@@ -46,7 +46,7 @@ export function toBranding(template: TemplateRecord, fallbackName: string, langu
 }
 
 export const getDomainBranding = (models: Models, domain: string, language: Language): Branding =>
-  toBranding(getDomainTemplate(models, domain), domainOf(domain).toLowerCase(), language);
+  toBranding(getDomainTemplate(models, domain), getDomain(domain).toLowerCase(), language);
 
 /** Null while the policy has no URL, which turns webmail off for all domains. */
 export const getWebmailUrl = (models: Models & Pick<ReadModels, 'webmail'>, domain: string): string | null =>

@@ -10,7 +10,7 @@ import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { Lock } from '#domain/kernel/lock.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
-import type { SealedHeader } from '#node/storage/spool/incoming-mail.ts';
+import type { SealedHeader } from '#node/storage/spool/incoming-spool-file.ts';
 import { SpoolError, type SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import type { ComposeLimits, UploadProblem } from './compose-form.ts';
 import { type HeaderFields, MessageBuilder } from './message-builder.ts';
@@ -22,7 +22,7 @@ export function createUploadFile(
   name: string,
   header: (sizeBytes: number, files: number) => SealedHeader,
 ): UploadFile {
-  const incoming = spool.incoming(name, HEADER_BYTES_MAX);
+  const incoming = spool.createFile(name, HEADER_BYTES_MAX);
   return {
     get sizeBytes() {
       return incoming.sizeBytes;

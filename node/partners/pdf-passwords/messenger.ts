@@ -15,7 +15,7 @@ import type { FetchPort } from '#node/platform/fetch/port.ts';
 const TIMEOUT_MS = 10_000; // A message is waiting; a slow messenger is retried later.
 const RESPONSE_BYTES_MAX = 4096;
 
-export interface MessengerOrder {
+export interface MessengerRequest {
   /** The stream and version of the event that carries the password. */
   readonly order: string;
   readonly sender: string;
@@ -28,16 +28,16 @@ export type MessengerResult =
   { readonly kind: 'done' } | { readonly kind: 'failed'; readonly detail: string };
 
 export async function postToMessenger(
-  ports: { readonly fetch: Pick<FetchPort, 'post'>; readonly keys: Pick<KeysPort, 'signMessengerOrder'> },
+  ports: { readonly fetch: Pick<FetchPort, 'post'>; readonly keys: Pick<KeysPort, 'signMessengerRequest'> },
   url: string,
-  request: MessengerOrder,
+  request: MessengerRequest,
   nowMs: number,
 ): Promise<MessengerResult> {
   const { order, ...rest } = request;
   const body = Buffer.from(JSON.stringify({ v: 1, order, ...rest }), 'utf8');
   const timestamp = String(Math.floor(nowMs / 1000));
   const data = Buffer.concat([Buffer.from(`${timestamp}.${order}.`, 'utf8'), body]);
-  const { signature } = await ports.keys.signMessengerOrder({ data });
+  const { signature } = await ports.keys.signMessengerRequest({ data });
   const result = await ports.fetch.post({
     url,
     redirects: 'moved-same-origin', // The body contains a password.

@@ -58,10 +58,10 @@ export async function ipLockedUntil(
 export async function recordIpAttempt(
   ledger: Ledger,
   address: string,
-  outcome: 'wrong' | 'right',
+  outcome: 'wrong' | 'correct',
   meta: CommandMeta,
 ): Promise<void> {
-  const type = outcome === 'wrong' ? 'FailPdfAddress' : 'ClearPdfAddress';
+  const type = outcome === 'wrong' ? 'RecordIpFailure' : 'ClearIpFailures';
   const step = metaForStep(meta, 'address');
   await execute(ledger, pdfAddressDecider, ipAddressStream(address), { type, at: meta.atMs }, step);
 }
@@ -72,8 +72,8 @@ export interface LoginPorts {
 }
 
 export type LoginResult =
-  /** `password` is the version of the event that carries it. A session ends when its password does. */
-  | { readonly kind: 'authenticated'; readonly password: number }
+  /** The version is that of the event that carries the password. A session ends when its password does. */
+  | { readonly kind: 'authenticated'; readonly passwordVersion: number }
   | { readonly kind: 'wrong' }
   /** The message's password was made on the other side of a partition, and is not known here yet. */
   | { readonly kind: 'unavailable' }
@@ -129,5 +129,5 @@ export async function logIn(
     const success = { type: 'CompletePdfLogin', at: meta.atMs } as const;
     await execute(ports.ledger, pdfAccessDecider, accessStream, success, metaForStep(meta, 'success'));
   }
-  return { kind: 'authenticated', password: matchedVersion };
+  return { kind: 'authenticated', passwordVersion: matchedVersion };
 }

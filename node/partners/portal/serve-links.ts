@@ -116,7 +116,7 @@ export function serveLinks(app: FastifyInstance, portal: Portal): void {
         ? sendPage(reply, 410, outcomePage(pageContext, kind))
         : showError(503, t('pdfPassword.notAsked'));
     }
-    const method = opened.link.codes.find((candidate) => candidate === fields.get('method'));
+    const method = opened.link.codeMethods.find((candidate) => candidate === fields.get('method'));
     if (!method) return showError(403, t('forgot.notSent'));
     const code = fields.get('code')?.slice(0, CODE_CHARS_MAX);
     const showCodeForm = (status: number, error: string | null): FastifyReply =>

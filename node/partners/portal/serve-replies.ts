@@ -142,7 +142,7 @@ export function serveReplies(app: FastifyInstance, portal: Portal): void {
     servePage('reply', (auth) => renderReplyForm(auth, '', null));
     servePage('sent', ({ pageContext, view }) => sentPage(pageContext, view));
     servePage('earlier', async ({ pageContext, view }) =>
-      earlierRepliesPage(pageContext, view, await backend.earlier({ session: view.session })),
+      earlierRepliesPage(pageContext, view, await backend.listReplies({ session: view.session })),
     );
     servePage('password', (auth) => passwordChangePage(auth, null));
 

@@ -98,7 +98,7 @@ export async function queueForMailbox(
     const then = [followUp]; // The follow-up messages.
     return { ...header, then };
   };
-  const entries = servers.map((server) => ({ header: buildHeader(server), pieces: [headerBytes] }));
+  const entries = servers.map((server) => ({ header: buildHeader(server), chunks: [headerBytes] }));
   await writeSystemEntries(ports, entries);
 }
 

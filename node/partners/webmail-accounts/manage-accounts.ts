@@ -95,21 +95,21 @@ export function listAccounts(models: OwnerModels, accounts: Iterable<WebmailAcco
 export function resetAccount(
   ports: ManageAccountPorts,
   address: string,
-  form: PasswordFormat,
+  format: PasswordFormat,
   meta: CommandMeta,
   sender = '',
 ): Promise<ShownPassword> {
-  return issuePassword(ports, address, form, { reopen: false, sender }, meta);
+  return issuePassword(ports, address, format, { reopen: false, sender }, meta);
 }
 
 /** Reopens a closed account with the same key, so its remaining messages are readable again. */
 export function reopenAccount(
   ports: ManageAccountPorts,
   address: string,
-  form: PasswordFormat,
+  format: PasswordFormat,
   meta: CommandMeta,
 ): Promise<ShownPassword> {
-  return issuePassword(ports, address, form, { reopen: true, sender: '' }, meta);
+  return issuePassword(ports, address, format, { reopen: true, sender: '' }, meta);
 }
 
 type ChangeResult = { readonly kind: 'done' } | { readonly kind: 'refused'; readonly refusal: 'unknown' };
@@ -173,12 +173,12 @@ async function applyToAccounts(
 async function issuePassword(
   ports: ManageAccountPorts,
   address: string,
-  form: PasswordFormat,
+  format: PasswordFormat,
   { reopen, sender }: { readonly reopen: boolean; readonly sender: string },
   meta: CommandMeta,
 ): Promise<ShownPassword> {
   const options = { by: 'operator', spoolId: '', sender, reopen } as const;
-  const result = await resetPassword(ports, address, form, options, meta);
+  const result = await resetPassword(ports, address, format, options, meta);
   if (result.kind === 'refused') return result;
   const stream = accountStream(result.account);
   const password = await ports.keys.showWebmailPassword({ stream, version: result.account.password });

@@ -35,7 +35,7 @@ import { isAccountFor, type OwnerModels } from '#projections/webmail-owners.ts';
 export interface AccountPorts {
   readonly models: OwnerModels;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly keys: Pick<KeysPort, 'openWebmailAccount' | 'resetWebmailPassword'>;
+  readonly keys: Pick<KeysPort, 'createWebmailAccount' | 'resetWebmailPassword'>;
 }
 
 export type PasswordFormat = Pick<PdfPolicy, 'form' | 'bits'> & { readonly isShort?: boolean };
@@ -62,7 +62,7 @@ export function openAccount(
     async (account, version) => {
       if (account.status === 'open') return null;
       const eventRef = { stream, version, kind: ACCOUNT_OPENED };
-      const created = await keys.openWebmailAccount({ address, form, bits, isShort, eventRef });
+      const created = await keys.createWebmailAccount({ address, form, bits, isShort, eventRef });
       const name = mailboxName(created.name, suffix);
       return {
         type: 'OpenWebmailAccount',
@@ -100,7 +100,7 @@ interface ResetOptions {
 export async function resetPassword(
   ports: AccountPorts,
   address: string,
-  form: PasswordFormat,
+  format: PasswordFormat,
   options: ResetOptions,
   meta: CommandMeta,
 ): Promise<ResetPasswordResult> {
@@ -113,14 +113,14 @@ export async function resetPassword(
   const primary = currentAccounts.find(({ isSuperseded }) => !isSuperseded) ?? currentAccounts[0];
   if (!primary) return { kind: 'refused', refusal: 'unknown' };
   const stream = accountStream(primary);
-  const result = await resetAccountPassword(ports, stream, form, options, metaForAccount(meta, primary));
+  const result = await resetAccountPassword(ports, stream, format, options, metaForAccount(meta, primary));
   if (result.kind === 'refused') return result;
   const sameAs = { stream, version: result.account.password };
   for (const other of currentAccounts.filter((account) => account !== primary))
     await resetAccountPassword(
       ports,
       accountStream(other),
-      form,
+      format,
       options,
       metaForAccount(meta, other),
       sameAs,
@@ -142,15 +142,15 @@ async function resetAccountPassword(
     stream,
     meta,
     'once',
-    async ({ status, opened }, nextVersion) => {
-      if (opened === 0 || (status === 'closed' && !reopen)) refusal = 'unknown';
+    async ({ status, opened: createdVersion }, nextVersion) => {
+      if (createdVersion === 0 || (status === 'closed' && !reopen)) refusal = 'unknown';
       else if (status === 'open' && reopen) refusal = 'already-open';
       if (refusal !== null) return null;
       // The reopening event comes first.
       const eventRef = { stream, version: reopen ? nextVersion + 1 : nextVersion, kind: PASSWORD_RESET };
       const created = await keys.resetWebmailPassword({
         stream,
-        opened,
+        createdVersion,
         form,
         bits,
         isShort,

@@ -103,10 +103,10 @@ export function createMailboxCalls(
       const item = await store.getItem(mailbox, name);
       return item && removalReason(item);
     },
-    async setUnread({ name, is }) {
+    async setUnread({ name, isUnread }) {
       const item = await store.getItem(mailbox, name);
       if (!item || !isAccessibleWith(item, session.methods)) return;
-      const newAgain = { is, atMs: timestampAfter(item.newAgain?.atMs) };
+      const newAgain = { is: isUnread, atMs: timestampAfter(item.newAgain?.atMs) };
       await store.mergeItem(mailbox, { ...item, newAgain });
     },
     async setPassword({ lock }) {

@@ -1,5 +1,5 @@
 /** Recalls a message, withdraws access to it or changes its expiry, and reports the result to the gateways. */
-import type { RecallFinding } from '#domain/partners/webmail/message-status.ts';
+import type { RecallOutcome } from '#domain/partners/webmail/message-status.ts';
 import { findOtherMailboxWithItem } from './find-mailbox.ts';
 import type { ChangeAccess } from './link/link-server.ts';
 import type { WriteNote } from './note-writer.ts';
@@ -32,7 +32,7 @@ export function createAccessChanger(
       item: name,
       atMs,
       server,
-      found: toRecallFinding(row, action),
+      found: toRecallOutcome(row, action),
       ...(about && { about }),
     };
     writeNote(
@@ -55,7 +55,7 @@ function applyChange(row: ItemRow, { change, requestedAtMs }: AccessChangeDelive
   }
 }
 
-function toRecallFinding(row: ItemRow, action: AccessChangeDelivery['change']['action']): RecallFinding {
+function toRecallOutcome(row: ItemRow, action: AccessChangeDelivery['change']['action']): RecallOutcome {
   const isRead = row.readAtMs !== undefined;
   if (action === 'expire' && (row.goneAtMs !== undefined || isRecalled(row))) return 'gone';
   if (isRead) return 'read';

@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { isSupervised } from '#node/platform/runtime/started-by.ts';
-import { readOffer } from './protocol/built-in-offer.ts';
+import { readPairingOffer } from './protocol/built-in-offer.ts';
 
 type WebmailSettings = NonNullable<Settings['webmail']>;
 
@@ -41,7 +41,7 @@ export async function resolveServerSettings(context: ProcessContext): Promise<We
  */
 async function chooseDemoPorts({ settings, layout }: ProcessContext, defaults: WebmailSettings) {
   const hasDefaultPorts = settings.web.port === settingsSchema.parse({}).web.port;
-  const preferred = readOffer(layout) ?? (hasDefaultPorts ? defaults : null);
+  const preferred = readPairingOffer(layout) ?? (hasDefaultPorts ? defaults : null);
   const [port, linkPort] = await Promise.all([
     findAvailablePort(DEMO_ADDRESS, preferred?.port ?? ANY_PORT),
     findAvailablePort(settings.cluster.peer.address, preferred?.linkPort ?? ANY_PORT),

@@ -47,8 +47,8 @@ export interface Sessions
     | 'session'
     | 'isInOtherMailbox'
     | 'completeSignIn'
-    | 'language'
-    | 'link'
+    | 'setLanguage'
+    | 'resolveLink'
     | 'countRequest'
   > {
   /** Nobody is signed in, or about to be. */
@@ -110,14 +110,14 @@ export function startSessions(deps: SessionDeps): Sessions {
     return child;
   }
 
-  const findSession = (browser: string): Session | undefined =>
-    browser === ''
+  const findSession = (cookieDigest: string): Session | undefined =>
+    cookieDigest === ''
       ? undefined
-      : [...sessions.values()].find((candidate) => candidate.cookieDigest === browser);
+      : [...sessions.values()].find((candidate) => candidate.cookieDigest === cookieDigest);
 
   /** The codes that a browser has entered for this mailbox. They still count once it adds the password. */
-  function listVerifiedCodeMethods(browser: string, mailbox: string): SignInMethod[] {
-    const current = findSession(browser);
+  function listVerifiedCodeMethods(cookieDigest: string, mailbox: string): SignInMethod[] {
+    const current = findSession(cookieDigest);
     return current?.mailbox === mailbox ? current.methods.filter((method) => method !== 'password') : [];
   }
 
@@ -165,7 +165,7 @@ export function startSessions(deps: SessionDeps): Sessions {
     const row = name === null ? null : await store.getMailbox(name);
     const { id, child, socket, uploadFolder, begin } = takePrestarted();
     const key = randomBytes(32).toString('base64url');
-    const handle: SessionHandle = { kind: 'begun', id, socket, key };
+    const handle: SessionHandle = { kind: 'started', id, socket, key };
     const session: Session = {
       id,
       mailbox,
@@ -186,7 +186,7 @@ export function startSessions(deps: SessionDeps): Sessions {
       mailbox,
       network,
       folder: uploadFolder,
-      keepDays: sharedSettings.keepDays,
+      retentionDays: sharedSettings.keepDays,
     });
     child.once('exit', () => {
       sessions.delete(id);
@@ -227,7 +227,7 @@ export function startSessions(deps: SessionDeps): Sessions {
   }
 
   return {
-    async beginSession({ mailbox, network, item, secret, previousBrowser }) {
+    async beginSession({ mailbox, network, item, secret, previousCookieDigest }) {
       const sharedSettings = getSharedSettings();
       if (!sharedSettings) return { kind: 'notReady' };
       const codeMessage = secret === 'address-code' ? await findCodeMessage(store, mailbox) : null;
@@ -253,7 +253,7 @@ export function startSessions(deps: SessionDeps): Sessions {
         mailboxes,
         hasMultiple,
         codeMessage,
-        previousBrowser,
+        previousBrowser: previousCookieDigest,
         sharedSettings,
       });
     },
@@ -263,12 +263,12 @@ export function startSessions(deps: SessionDeps): Sessions {
       unfinished.delete(id);
       return (await waitForSlot()) ? tryMailbox(attempt) : { kind: 'busy' };
     },
-    completeSignIn({ id, browser, previousBrowser }) {
+    completeSignIn({ id, cookieDigest, previousCookieDigest }) {
       const session = sessions.get(id);
       unfinished.delete(id);
       if (!session) return;
-      findSession(previousBrowser)?.process.kill();
-      session.cookieDigest = browser;
+      findSession(previousCookieDigest)?.process.kill();
+      session.cookieDigest = cookieDigest;
       if (session.state === 'checking') session.state = 'authenticating';
       // Many users may share one network, so codes that were used must not count against it.
       if (session.methods.includes('email'))
@@ -280,12 +280,12 @@ export function startSessions(deps: SessionDeps): Sessions {
       const { mailbox } = sessions.get(id) ?? {};
       return mailbox !== undefined && (await findOtherMailboxWithItem(store, mailbox, item)) !== null;
     },
-    language({ id, language }) {
+    setLanguage({ id, language }) {
       const { mailbox } = sessions.get(id) ?? {};
       if (mailbox) writeNote({ note: 'language', mailbox, language, atMs: Date.now() });
     },
-    session: ({ browser }) => findSession(browser)?.handle ?? null,
-    link: ({ digest, browser }) => findLinkTarget(store, digest, findSession(browser)),
+    session: ({ cookieDigest }) => findSession(cookieDigest)?.handle ?? null,
+    resolveLink: ({ digest, cookieDigest }) => findLinkTarget(store, digest, findSession(cookieDigest)),
     async countRequest({ mailbox, network }) {
       const waitMs = failedSignIns.beginAttempt(requestCounter(mailbox), requestCounter(network), Date.now());
       return { waitMs, codeMessage: waitMs > 0 ? null : await findCodeMessage(store, mailbox) };
@@ -318,12 +318,12 @@ async function findLinkTarget(
   const sessionRelation = (): LinkTarget['session'] => {
     if (session?.state !== 'open') return 'none';
     if (session.mailbox !== mailbox) return 'other';
-    return isAccessibleWith(row, session.methods) ? 'opens' : 'same';
+    return isAccessibleWith(row, session.methods) ? 'authorized' : 'same';
   };
   return {
     item: row.name,
     card: hasAccount ? (row.link?.card ?? null) : null,
-    isGone: row.goneAtMs !== undefined || removalReason(row) !== null,
+    isDeleted: row.goneAtMs !== undefined || removalReason(row) !== null,
     removal: removalReason(row),
     hasTwoFactor: getSecondFactor(mailboxRow.owner, record.publicKey) !== null,
     issuedPassword: chosen === null ? { version: record.series, isShort: record.lock === null } : null,

@@ -4,8 +4,6 @@
  *
  * One issues user certificates and one the gateway's server certificates, because the Baseline Requirements forbid one
  * CA for both (S/MIME BR §7.1.2.2 g). With both in place, daily operation does not need the root's private key.
- *
- * A draft is an event that has not been appended to the log yet.
  */
 
 import type { NewEvent } from '#consensus/event-log.ts';
@@ -28,7 +26,7 @@ import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { attributeValues, formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { type CaName, issueRoot, issueSubordinate } from '#node/formats/crypto/x509/issue-ca-certificate.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
@@ -41,7 +39,7 @@ import {
 } from '#node/storage/ledger/execute.ts';
 import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { generateKey, joinDrafts } from './generate-key.ts';
+import { collectEvents, generateKey } from './generate-key.ts';
 import {
   buildCrlUrl,
   caCertificateUrl,
@@ -69,7 +67,7 @@ export async function ensureRootCa(ports: CaPorts, settings: CaSettings, meta: C
   );
   const newCas = await Promise.all([root, ...subordinates]);
   try {
-    await appendWithRetry(ports.ledger, joinDrafts(newCas), {
+    await appendWithRetry(ports.ledger, collectEvents(newCas), {
       stream: caStream(ROOT_CA_ID),
       version: 0,
     });
@@ -103,7 +101,7 @@ export async function createIssuingCa(
       createSubordinateCa(ports, settings, parent, missingPurpose, state, meta),
     ),
   );
-  await appendWithRetry(ports.ledger, joinDrafts(created), { stream: ISSUING_STREAM, version });
+  await appendWithRetry(ports.ledger, collectEvents(created), { stream: ISSUING_STREAM, version });
   return created.map(({ facts }) => facts.authorityId);
 }
 
@@ -128,7 +126,7 @@ export interface NewCa {
   readonly certificate: X509Certificate;
   readonly sign: Signer;
   /** The events, numbered from `firstIndex` within the request's batch. */
-  drafts(firstIndex: number): NewEvent[];
+  buildEvents(firstIndex: number): NewEvent[];
 }
 
 export async function createRootCa(ports: CaPorts, settings: CaSettings, meta: CommandMeta): Promise<NewCa> {
@@ -137,16 +135,16 @@ export async function createRootCa(ports: CaPorts, settings: CaSettings, meta: C
   const { publicKey, sign } = key;
   const request = { ...settings, publicKey, validityDays: ROOT_VALIDITY_DAYS, atMs: meta.atMs };
   const certificate = await issueRoot(request, sign);
-  const anchor = toAnchorFacts(certificate);
+  const anchor = toAnchorDetails(certificate);
   const facts = { authorityId, keyId: key.keyId, crlUrl: settings.crlUrl, ...anchor };
   const added = { type: 'TrustAnchorAdded', ...anchor, at: meta.atMs } as const;
   return {
     facts,
     certificate,
     sign,
-    drafts: (firstIndex) => [
+    buildEvents: (firstIndex) => [
       buildCaCreatedEvent(facts, meta, firstIndex),
-      key.draft(firstIndex + 1),
+      key.buildEvent(firstIndex + 1),
       toNewEvent(trustAnchorDecider, anchorStream(certificate.sha256), added, meta, firstIndex + 2),
     ],
   };
@@ -159,7 +157,7 @@ export async function createRootCa(ports: CaPorts, settings: CaSettings, meta: C
 export async function createSubordinateCa(
   ports: CaPorts,
   settings: CaSettings,
-  issuer: Omit<NewCa, 'drafts'> | Promise<NewCa>,
+  issuer: Omit<NewCa, 'buildEvents'> | Promise<NewCa>,
   purpose: CaPurpose,
   issuing: IssuingCas,
   meta: CommandMeta,
@@ -167,7 +165,7 @@ export async function createSubordinateCa(
   const number = nextCaNumber(issuing, purpose);
   const authorityId = `${purpose}-${number}`;
   const algorithm = purpose === 'people' ? settings.issuingKey : settings.serversKey;
-  const { keyId, publicKey, sign, draft } = await generateCaKey(ports, authorityId, algorithm, meta);
+  const { keyId, publicKey, sign, buildEvent } = await generateCaKey(ports, authorityId, algorithm, meta);
   const parent = await issuer;
   const name = buildSubordinateName(parent.certificate, `${NAME_SUFFIXES[purpose]} ${number}`);
   const { crlUrl } = parent.facts;
@@ -185,11 +183,11 @@ export async function createSubordinateCa(
     parent.sign,
   );
   const identity = { authorityId, purpose, keyId, crlUrl: buildCrlUrl(crlUrl, authorityId) };
-  const facts = { ...identity, ...toAnchorFacts(certificate) };
+  const facts = { ...identity, ...toAnchorDetails(certificate) };
   const issued = {
     type: 'CertificateIssued',
     authorityId: parent.facts.authorityId,
-    ...toCertificateFacts(certificate, keyId),
+    ...toCertificateDetails(certificate, keyId),
     at: meta.atMs,
   } as const;
   const chosen = { type: 'IssuingAuthorityChosen', purpose, authorityId, at: meta.atMs } as const;
@@ -197,9 +195,9 @@ export async function createSubordinateCa(
     facts,
     certificate,
     sign,
-    drafts: (firstIndex) => [
+    buildEvents: (firstIndex) => [
       buildCaCreatedEvent(facts, meta, firstIndex),
-      draft(firstIndex + 1),
+      buildEvent(firstIndex + 1),
       toNewEvent(certificateDecider, certificateStream(certificate.sha256), issued, meta, firstIndex + 2),
       toNewEvent(issuingDecider, ISSUING_STREAM, chosen, meta, firstIndex + 3),
     ],
@@ -212,7 +210,7 @@ async function generateCaKey(ports: CaPorts, id: string, algorithm: KeyAlgorithm
   return { ...key, sign };
 }
 
-const toAnchorFacts = (certificate: X509Certificate) => ({
+const toAnchorDetails = (certificate: X509Certificate) => ({
   sha256: certificate.sha256,
   der: toBase64Url(certificate.der),
   subject: formatDn(certificate.subject),

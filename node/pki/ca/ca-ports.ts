@@ -9,7 +9,7 @@ export interface CaPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly keys: Pick<
     KeysPort,
-    'generate' | 'generateInHsm' | 'sign' | 'exportPkcs12' | 'listPkcs12' | 'lendKey' | 'eraseAuthorityKeys'
+    'generate' | 'generateInHsm' | 'sign' | 'exportPkcs12' | 'listPkcs12' | 'loadTemporaryKey' | 'eraseCaKeys'
   >;
 }
 

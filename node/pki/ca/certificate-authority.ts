@@ -17,7 +17,13 @@ import { type EnrolRequest, type EnrolResult, enrolUser } from './enrol-user.ts'
 import { findIssuingCa, type OwnCa } from './own-ca.ts';
 import { ensureCrls } from './publish-crl.ts';
 import { type RevokeResult, revokeCertificate } from './revoke-certificate.ts';
-import { type KeyFile, lendRootKey, type RootKeyResult, removeRootKey, saveRootKey } from './root-key.ts';
+import {
+  type KeyFile,
+  loadRootKeyTemporarily,
+  type RootKeyResult,
+  removeRootKey,
+  saveRootKey,
+} from './root-key.ts';
 import { type InstallResult, installCa, requestCa } from './subordinate-ca.ts';
 import { requestUserCertificate, type UserCsrResult } from './user-csr.ts';
 
@@ -47,7 +53,7 @@ export interface CertificateAuthority {
   readonly rootKey: {
     save(password: string, meta: CommandMeta): Promise<RootKeyResult<Uint8Array>>;
     remove(file: KeyFile, meta: CommandMeta): Promise<RootKeyResult<null>>;
-    lend(file: KeyFile, meta: CommandMeta): Promise<RootKeyResult<number>>;
+    loadTemporarily(file: KeyFile, meta: CommandMeta): Promise<RootKeyResult<number>>;
   };
 }
 
@@ -97,7 +103,7 @@ export function createCertificateAuthority(ports: CaPorts, settings: CaSettings)
     rootKey: {
       save: (password, meta) => saveRootKey(ports, password, meta),
       remove: (file, meta) => removeRootKey(ports, settings, file, meta),
-      lend: (file, meta) => lendRootKey(ports, file, meta),
+      loadTemporarily: (file, meta) => loadRootKeyTemporarily(ports, file, meta),
     },
   };
 }

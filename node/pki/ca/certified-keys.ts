@@ -22,7 +22,7 @@ export function listCertifiedKeys(models: ReadModels, address: string): Certifie
   // Match by public key, since a certificate may have been known before its private key was imported. Consider only
   // this user's keys, so that a certificate for someone else's key cannot be used to decrypt with it.
   const keys = new Map(
-    models.ownKeys.listByAddress(address).map((key) => [getPublicKeyFacts(key).sha256, key]),
+    models.ownKeys.listByAddress(address).map((key) => [getPublicKeyInfo(key).sha256, key]),
   );
   return models.certificates.listAllByAddress(address).flatMap((certificate) => {
     const key = keys.get(certificate.facts.publicKeySha256);
@@ -38,11 +38,11 @@ export function findAssignedKeys(models: ReadModels, sha256: string, domain: str
   const certificate = models.certificates.get(sha256);
   if (!certificate) return [];
   const { addresses, keyId, publicKeySha256 } = certificate.facts;
-  const importedWith = keyId === null ? null : models.ownKeys.get(keyId);
+  const importedKey = keyId === null ? null : models.ownKeys.get(keyId);
   return [...addresses, domainKeysAddress(domain)]
     .flatMap((owner) => models.ownKeys.listByAddress(owner))
-    .concat(importedWith?.facts.owner.kind === 'person' ? importedWith : [])
-    .filter((key) => getPublicKeyFacts(key).sha256 === publicKeySha256)
+    .concat(importedKey?.facts.owner.kind === 'person' ? importedKey : [])
+    .filter((key) => getPublicKeyInfo(key).sha256 === publicKeySha256)
     .map((key) => ({ certificate, key }));
 }
 
@@ -54,22 +54,22 @@ export function findOwnKey(
   for (const address of addresses) {
     const key = models.ownKeys
       .listByAddress(address)
-      .find((item) => getPublicKeyFacts(item).sha256 === requested);
+      .find((item) => getPublicKeyInfo(item).sha256 === requested);
     if (key) return { keyId: key.facts.keyId, address };
   }
   return null;
 }
 
-interface PublicKeyFacts {
+interface PublicKeyInfo {
   /** Hex digest of the SubjectPublicKeyInfo, as recorded for certificates. */
   readonly sha256: string;
   readonly isPostQuantum: boolean;
 }
 
 /** Cached, because every message needs them. */
-const publicKeys = new WeakMap<OwnKey['facts'], PublicKeyFacts>();
+const publicKeys = new WeakMap<OwnKey['facts'], PublicKeyInfo>();
 
-function getPublicKeyFacts({ facts }: OwnKey): PublicKeyFacts {
+function getPublicKeyInfo({ facts }: OwnKey): PublicKeyInfo {
   const cached = publicKeys.get(facts);
   if (cached) return cached;
   const spki = fromBase64Url(facts.publicKey);
@@ -105,7 +105,7 @@ export function selectCurrentSmimeKeys(
     return origin !== 'own-ca' || (assigned.has(facts.sha256) && at + renewBeforeMs <= facts.notAfter);
   });
   // Post-quantum keys are kept apart, because most recipients do not support them.
-  const hasPostQuantumKey = ({ key }: CertifiedOwnKey): boolean => getPublicKeyFacts(key).isPostQuantum;
+  const hasPostQuantumKey = ({ key }: CertifiedOwnKey): boolean => getPublicKeyInfo(key).isPostQuantum;
   const classical = candidates.filter((item) => !hasPostQuantumKey(item));
   const latestOrdered = models.externalIssuing.findLatestCertificate(address.toLowerCase());
   const sincePosition = latestOrdered && models.certificates.get(latestOrdered.sha256)?.firstPosition;
@@ -130,11 +130,11 @@ export function selectCurrentSmimeKeys(
 
 /** Whether one of our CAs issued the certificate and has since been revoked, so that the user needs a new one. */
 export function isIssuerRevoked(
-  { authorities, certificates }: ReadModels,
+  { cas, certificates }: ReadModels,
   { authorityId, facts }: Pick<KnownCertificate, 'authorityId' | 'facts'>,
 ): boolean {
   if (authorityId === null) return false;
-  for (const { facts: issuer } of authorities.authorities()) {
+  for (const { facts: issuer } of cas.listActive()) {
     if (issuer.authorityId !== authorityId) continue;
     const issuerCertificate = certificates.get(issuer.sha256);
     return issuerCertificate !== null && isIssuerRevokedSince(facts, issuerCertificate);

@@ -3,8 +3,6 @@
  * fingerprint. It is created on first use.
  *
  * It has no address, because nobody writes to it, and no expiry, because partners trust it by hand.
- *
- * A draft is an event that has not been appended to the log yet.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -85,11 +83,11 @@ async function createCompanyKey(ports: CompanyKeyPorts, meta: CommandMeta, versi
   };
   const chosen = { type: 'CompanyKeyChosen', keyId, at: meta.atMs } as const;
   const stepMeta = metaForStep(meta, 'company-key');
-  const drafts = [
+  const newEvents = [
     toNewEvent(companyKeyDecider, COMPANY_KEY_STREAM, chosen, stepMeta, 0),
     toNewEvent(keyRecordDecider, eventRef.stream, generated, stepMeta, 1),
   ];
-  await appendWithRetry(ports.ledger, drafts, { stream: COMPANY_KEY_STREAM, version });
+  await appendWithRetry(ports.ledger, newEvents, { stream: COMPANY_KEY_STREAM, version });
 }
 
 /** The organisation name of the built-in CA. */

@@ -1,14 +1,12 @@
 /**
  * Processes the certificates that an external CA returned for our CSR: finds the matching one and its chain.
- *
- * A draft is an event that has not been appended to the log yet.
  */
 
 import type { NewEvent } from '#consensus/event-log.ts';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { type CommandMeta, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
@@ -32,18 +30,18 @@ export function buildIssuerChain(
 }
 
 /** Appends an import event for each certificate that the log does not have yet. `keyId` is the leaf's key. */
-export async function addImportDrafts(
+export async function addImportEvents(
   ledger: Pick<LedgerPort, 'readStream'>,
-  drafts: NewEvent[],
+  newEvents: NewEvent[],
   { leaf, issuers, keyId }: { leaf: X509Certificate; issuers: readonly X509Certificate[]; keyId: string },
   meta: CommandMeta,
 ): Promise<void> {
   for (const certificate of [leaf, ...issuers]) {
     const stream = certificateStream(certificate.sha256);
     if ((await ledger.readStream(stream)).length > 0) continue;
-    const facts = toCertificateFacts(certificate, certificate === leaf ? keyId : null);
+    const facts = toCertificateDetails(certificate, certificate === leaf ? keyId : null);
     // The operator who chose the CA vouches for what it issues.
     const imported = { type: 'CertificateImported', origin: 'operator', ...facts, at: meta.atMs } as const;
-    drafts.push(toNewEvent(certificateDecider, stream, imported, meta, drafts.length));
+    newEvents.push(toNewEvent(certificateDecider, stream, imported, meta, newEvents.length));
   }
 }

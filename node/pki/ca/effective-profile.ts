@@ -8,7 +8,7 @@ import {
   profileStream,
   type UserKeyType,
 } from '#domain/pki/certificates/certificate-profile.ts';
-import { separatesKeys } from '#domain/pki/keys/key-storage-policy.ts';
+import { requiresSeparateKeys } from '#domain/pki/keys/key-storage-policy.ts';
 import type { MailDomainSettings } from '#domain/users/mail-domain.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
@@ -48,7 +48,7 @@ export async function resolveProfile(
 ): Promise<EffectiveProfile> {
   const profile = await loadProfile(ports, domain);
   // If only signing keys or only decryption keys are kept in the HSM, they must be separate keys.
-  const needsSeparateKeys = separatesKeys(await readKeyStoragePolicy(ports));
+  const needsSeparateKeys = requiresSeparateKeys(await readKeyStoragePolicy(ports));
   if (profile) {
     const certificates = needsSeparateKeys ? 'two' : profile.certificates;
     const postQuantum = postQuantumAlgorithms(profile);

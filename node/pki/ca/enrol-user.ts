@@ -3,12 +3,10 @@
  *
  * The batch expects the user's stream at the version that was read, so the loser of a race (a message on another
  * gateway, an operator) uses the winner's keys. Its own are never recorded and are discarded.
- *
- * A draft is an event that has not been appended to the log yet.
  */
 
 import type { NewEvent } from '#consensus/event-log.ts';
-import { addressKey, domainOf } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream, type Instant } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
@@ -31,7 +29,7 @@ import {
   userDecider,
   userStream,
 } from '#domain/users/user.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { issueMailCertificate } from '#node/formats/crypto/x509/issue-certificate.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import {
@@ -43,7 +41,7 @@ import {
 } from '#node/storage/ledger/execute.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { type EffectiveProfile, resolveProfile } from './effective-profile.ts';
-import { generateKey, joinDrafts } from './generate-key.ts';
+import { collectEvents, generateKey } from './generate-key.ts';
 import { areKeysUsable, hasPostQuantumKeys, isCompromised } from './key-status.ts';
 import { createCaSigner, issuerUrls, type OwnCa } from './own-ca.ts';
 
@@ -78,8 +76,8 @@ export async function enrolUser(
   meta: CommandMeta,
 ): Promise<EnrolResult> {
   const address = addressKey(rawAddress);
-  const domain = await loadState(ports.ledger, mailDomainDecider, mailDomainStream(domainOf(address)));
-  if (domain.status !== 'ours') return { kind: 'refused', refusal: 'not-our-domain' };
+  const domain = await loadState(ports.ledger, mailDomainDecider, mailDomainStream(getDomain(address)));
+  if (domain.status !== 'active') return { kind: 'refused', refusal: 'not-our-domain' };
   const { language } = domain.settings;
   const profile = await resolveProfile(ports, settings, domain.domain, domain.settings);
   const enrol: UserCommand = { type: 'EnrolPerson', address, name, language, isOnDemand, at: meta.atMs };
@@ -100,7 +98,7 @@ export async function enrolUser(
     const { ocspUrl } = settings;
     const toCertify = { ca, profile, ocspUrl, address, keys, validKeys };
     created ??= await certifyUser(ports, toCertify, batchMeta);
-    const drafts = await buildDrafts(
+    const newEvents = await buildEnrolmentEvents(
       ports,
       created,
       user,
@@ -109,7 +107,7 @@ export async function enrolUser(
       batchMeta,
       reissueOptions,
     );
-    if (!(await tryAppend(ports.ledger, drafts, { stream: userStream(address), version }, attempt))) {
+    if (!(await tryAppend(ports.ledger, newEvents, { stream: userStream(address), version }, attempt))) {
       if (validKeys) created = null; // The keys that these were meant to supplement may have changed.
       continue;
     }
@@ -124,7 +122,7 @@ async function readUser(ports: CaPorts, address: string): Promise<{ user: User; 
   return { user: foldStream(userDecider, stored), version: stored.length };
 }
 
-async function buildDrafts(
+async function buildEnrolmentEvents(
   ports: CaPorts,
   created: CertifiedUser,
   user: User,
@@ -135,8 +133,8 @@ async function buildDrafts(
 ): Promise<NewEvent[]> {
   const assigned: UserEvent = { type: 'PersonEquippedWithSmime', smime: created.smime, at: meta.atMs };
   const events = [...enrolled, assigned];
-  const drafts = events.map((event, i) => toNewEvent(userDecider, userStream(address), event, meta, i));
-  drafts.push(...created.drafts(drafts.length));
+  const newEvents = events.map((event, i) => toNewEvent(userDecider, userStream(address), event, meta, i));
+  newEvents.push(...created.buildEvents(newEvents.length));
   const oldSmime = user.status === 'enrolled' && user.smime;
   const request = await loadState(ports.ledger, externalRequestDecider, externalRequestStream(address));
   // The new keys only supplement a certificate from an external CA, unless they are meant to replace it.
@@ -146,8 +144,8 @@ async function buildDrafts(
     : [];
   const oldKeys = new Set(replaced.map(({ keyId }) => keyId));
   for (const { keyId } of listSmimeKeys(created.smime)) oldKeys.delete(keyId);
-  for (const keyId of oldKeys) drafts.push(...(await retireKey(ports, keyId, meta, drafts.length)));
-  return drafts;
+  for (const keyId of oldKeys) newEvents.push(...(await retireKey(ports, keyId, meta, newEvents.length)));
+  return newEvents;
 }
 
 /**
@@ -174,7 +172,7 @@ async function retireKey(
 export interface CertifiedUser {
   readonly smime: SmimeKeys;
   /** The events, numbered from the given index. */
-  drafts(firstIndex: number): NewEvent[];
+  buildEvents(firstIndex: number): NewEvent[];
 }
 
 export interface UserCertificationRequest {
@@ -217,7 +215,7 @@ async function certifyUser(
       ...smime,
       ...(postQuantumKeys.length > 0 && { postQuantum: postQuantumKeys.map(({ certified }) => certified) }),
     },
-    drafts: (firstIndex) => joinDrafts([...classical, ...postQuantumKeys], firstIndex),
+    buildEvents: (firstIndex) => collectEvents([...classical, ...postQuantumKeys], firstIndex),
   };
 }
 
@@ -247,7 +245,7 @@ function toSmimeKeys(created: readonly IssuedKey[]): SmimeKeys {
 interface IssuedKey {
   readonly certified: CertifiedKey;
   readonly notAfterMs: number;
-  drafts(firstIndex: number): NewEvent[];
+  buildEvents(firstIndex: number): NewEvent[];
 }
 
 async function certify(
@@ -276,14 +274,14 @@ async function certify(
     createCaSigner(ports, ca),
   );
   const { authorityId } = ca.facts;
-  const facts = toCertificateFacts(certificate, key.keyId);
+  const facts = toCertificateDetails(certificate, key.keyId);
   const issued = { type: 'CertificateIssued', authorityId, ...facts, at: meta.atMs } as const;
   const stream = certificateStream(certificate.sha256);
   return {
     certified: { keyId: key.keyId, certificate: certificate.sha256 },
     notAfterMs: certificate.notAfterMs,
-    drafts(firstIndex) {
-      const created = 'draft' in key ? [key.draft(firstIndex)] : [];
+    buildEvents(firstIndex) {
+      const created = 'buildEvent' in key ? [key.buildEvent(firstIndex)] : [];
       return [...created, toNewEvent(certificateDecider, stream, issued, meta, firstIndex + created.length)];
     },
   };

@@ -132,16 +132,16 @@ const toExpiryRow = ({ facts }: KnownCertificate, kind: ExpiryRow['what'], name:
   endsAtMs: facts.notAfter,
 });
 
-function* caExpiries({ authorities, certificates }: ReadModels): Iterable<ExpiryRow> {
+function* caExpiries({ cas, certificates }: ReadModels): Iterable<ExpiryRow> {
   const ownFingerprints = new Set<string>();
-  for (const { facts, crl } of authorities.authorities()) {
+  for (const { facts, crl } of cas.listActive()) {
     const { sha256, subject: name, notAfter } = facts;
     ownFingerprints.add(sha256);
     if (certificates.get(sha256)?.status === 'revoked') continue;
     yield { what: 'own-authority', id: `smime/${sha256}`, name, endsAtMs: notAfter };
     if (crl) yield { what: 'own-list', id: null, name, endsAtMs: crl.nextUpdate };
   }
-  for (const { facts } of authorities.anchors()) {
+  for (const { facts } of cas.anchors()) {
     const { sha256, subject: name, notAfter } = facts;
     if (!ownFingerprints.has(sha256))
       yield { what: 'trust-anchor', id: `smime/${sha256}`, name, endsAtMs: notAfter };
@@ -225,7 +225,10 @@ export function filterNeedingAction(rows: readonly ExpiryRow[], nowMs: number): 
 }
 
 /** CRLs last a week, so they always expire soon. That matters only once their renewal is overdue. */
-export function isRoutine({ what, endsAtMs }: Pick<ExpiryRow, 'what' | 'endsAtMs'>, nowMs: number): boolean {
+export function isRoutineCrlExpiry(
+  { what, endsAtMs }: Pick<ExpiryRow, 'what' | 'endsAtMs'>,
+  nowMs: number,
+): boolean {
   return what === 'own-list' && endsAtMs >= nowMs + (WARN_DAYS[what] ?? 0) * DAY_MS;
 }
 

@@ -3,8 +3,6 @@
  * connector, validates the response and activates the certificate. Until then the user signs as before.
  *
  * Every outcome is recorded in the log, so that any gateway can continue.
- *
- * A draft is an event that has not been appended to the log yet.
  */
 
 import type { StoredEvent } from '#consensus/event-log.ts';
@@ -45,7 +43,7 @@ import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { findUpdatedSmimeKeys } from './certified-keys.ts';
 import type { EnrolmentPorts, IssuerResponse } from './connectors/connector.ts';
 import { CONNECTORS } from './connectors/connectors.ts';
-import { addImportDrafts, buildIssuerChain, matchesCsr } from './csr-response.ts';
+import { addImportEvents, buildIssuerChain, matchesCsr } from './csr-response.ts';
 import { isAtLimit, type OrderDeps, resolveCertificateNames } from './external-orders.ts';
 import { createUserCsr } from './user-csr.ts';
 
@@ -128,7 +126,7 @@ export async function requestFromIssuer(
   const enrolment = CONNECTORS[issuer.protocol].enrol(ports, issuer, {
     address,
     ...resolveCertificateNames(ports.directory.getUserFacts(address), subject.name),
-    request: fromBase64Url(request),
+    csr: fromBase64Url(request),
     keyId: pending.keyId,
     previous: await findRenewableCertificate(ports, renews, address),
     resume,
@@ -136,7 +134,7 @@ export async function requestFromIssuer(
   // The CA may have issued, so an unexpected error must also delay the next attempt.
   const response = await enrolment.catch((error: Error): IssuerResponse => {
     if (isUnavailable(error)) throw error;
-    return { kind: 'failed', why: error.message };
+    return { kind: 'failed', reason: error.message };
   });
   const at = ports.nowMs();
   const submit = (command: ExternalRequestCommand) =>
@@ -147,13 +145,13 @@ export async function requestFromIssuer(
   };
   switch (response.kind) {
     case 'refused':
-      return refuse(response.why);
+      return refuse(response.reason);
     case 'failed':
-    case 'later': {
-      const why = response.kind === 'failed' ? response.why : '';
-      const since = response.kind === 'later' ? (response.sinceMs ?? pending.since) : pending.since;
+    case 'pending': {
+      const why = response.kind === 'failed' ? response.reason : '';
+      const since = response.kind === 'pending' ? (response.sinceMs ?? pending.since) : pending.since;
       const retryAt = nextAttemptAt(since, response.askAtMs ?? null, at);
-      const nextResume = response.kind === 'later' ? response.resume : resume;
+      const nextResume = response.kind === 'pending' ? response.resume : resume;
       await submit({
         type: 'DeferExternalRequest',
         askAt: retryAt,
@@ -195,8 +193,8 @@ async function claimRetry(
   if (stored.at(-1)?.reason === RETRY_REASON && at < claimedUntil) return false;
   const claim = { type: 'ExternalRequestPutOff', askAt: at + SEND_LEASE_MS, why, resume, at } as const;
   const claimMeta = { ...metaForStep(meta, 'retry'), reason: RETRY_REASON };
-  const draft = toNewEvent(externalRequestDecider, stream, claim, claimMeta, 0);
-  return tryAppend(ledger, [draft], { stream, version: stored.length }, 0);
+  const newEvent = toNewEvent(externalRequestDecider, stream, claim, claimMeta, 0);
+  return tryAppend(ledger, [newEvent], { stream, version: stored.length }, 0);
 }
 
 /** Backs off by a quarter each time, so that an issuer that takes days does not cause thousands of events. */
@@ -228,7 +226,7 @@ async function createRequest(
   const stream = externalRequestStream(address);
   const before = foldStream(externalRequestDecider, stored);
   const state = requestForIssuer(before, url);
-  const drafts = [];
+  const newEvents = [];
   let csr: { readonly keyId: string; readonly request: string };
   if (state.status === 'refused' && reuseRejectedKey) csr = { keyId: state.keyId, request: state.request };
   else {
@@ -239,7 +237,7 @@ async function createRequest(
     const created = await createUserCsr(ports, settings, csrOptions, meta);
     if (created.kind === 'refused') return created;
     csr = { keyId: created.key.keyId, request: toBase64Url(created.request) };
-    drafts.push(created.key.draft(1));
+    newEvents.push(created.key.buildEvent(1));
   }
   const requested = {
     type: 'ExternallyRequested',
@@ -248,8 +246,8 @@ async function createRequest(
     ...groupField(issuer),
     at: meta.atMs,
   } as const;
-  drafts.unshift(toNewEvent(externalRequestDecider, stream, requested, metaForStep(meta, 'request'), 0));
-  if (!(await tryAppend(ports.ledger, drafts, { stream, version: stored.length }, 0))) return null;
+  newEvents.unshift(toNewEvent(externalRequestDecider, stream, requested, metaForStep(meta, 'request'), 0));
+  if (!(await tryAppend(ports.ledger, newEvents, { stream, version: stored.length }, 0))) return null;
   return externalRequestDecider.evolve(before, requested) as PendingRequest;
 }
 
@@ -280,7 +278,7 @@ export async function activateCertificate(
   await ports.waitForModels();
   const smime = findUpdatedSmimeKeys(ports.models, address, meta.atMs);
   if (!smime) return;
-  const command = { type: 'EquipWithSmime', smime, at: meta.atMs } as const;
+  const command = { type: 'ProvisionSmime', smime, at: meta.atMs } as const;
   await execute(ports.ledger, userDecider, userStream(address), command, metaForStep(meta, 'use'));
 }
 
@@ -323,7 +321,7 @@ async function recordIssued(
   const { length: version } = await ledger.readStream(stream);
   const { sha256: certificate, notAfterMs: notAfter } = leaf;
   const completed = { type: 'ExternalRequestAnswered', certificate, notAfter, at } as const;
-  const drafts = [toNewEvent(externalRequestDecider, stream, completed, meta, 0)];
-  await addImportDrafts(ledger, drafts, { leaf, issuers, keyId }, meta);
-  await appendWithRetry(ledger, drafts, { stream, version });
+  const newEvents = [toNewEvent(externalRequestDecider, stream, completed, meta, 0)];
+  await addImportEvents(ledger, newEvents, { leaf, issuers, keyId }, meta);
+  await appendWithRetry(ledger, newEvents, { stream, version });
 }

@@ -120,7 +120,7 @@ function toRevocationCommand(
   // A rejection is retried too, since the account may be given the missing right.
   const retryAt =
     response.kind === 'refused' ? at + DAY_MS : (response.kind === 'failed' && response.askAtMs) || at;
-  return { type: 'FailExternalRevocation', problem: response.why, askAt: retryAt, at };
+  return { type: 'FailExternalRevocation', problem: response.reason, askAt: retryAt, at };
 }
 
 async function requestRevocation(
@@ -133,7 +133,7 @@ async function requestRevocation(
     const certificate = await loadRecordedCertificate(ports, sha256);
     return await CONNECTORS[issuer.protocol].revoke!(ports, issuer, { certificate, reason });
   } catch (error) {
-    return { kind: 'failed', why: (error as Error).message };
+    return { kind: 'failed', reason: (error as Error).message };
   }
 }
 

@@ -1,8 +1,6 @@
 /**
  * Generates a private key in the `keys` process and prepares the event that records it, with either its sealed secret
  * or its location in an HSM (`resident`), as the key storage policy requires.
- *
- * A draft is an event that has not been appended to the log yet.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -30,7 +28,7 @@ export interface KeyToRecord {
   readonly keyId: string;
   readonly publicKey: Uint8Array;
   /** The event, at position `index` of the request's batch. Its stream is new, so it needs no expected version. */
-  draft(index: number): NewEvent;
+  buildEvent(index: number): NewEvent;
 }
 
 export type KeyStorage = Pick<KeyDetails, 'secret' | 'resident' | 'hsmParts' | 'imported'>;
@@ -71,7 +69,7 @@ export async function generateKey(
   return {
     keyId,
     publicKey,
-    draft: (index) =>
+    buildEvent: (index) =>
       toNewEvent(keyRecordDecider, stream, { type: 'KeyGenerated', ...facts, at: meta.atMs }, meta, index),
   };
 }
@@ -100,11 +98,11 @@ export async function generateOpenPgpKey(
 }
 
 /** The events of several new keys and certificates, numbered from `firstIndex` within the request's batch. */
-export function joinDrafts(
-  items: readonly { drafts(firstIndex: number): NewEvent[] }[],
+export function collectEvents(
+  items: readonly { buildEvents(firstIndex: number): NewEvent[] }[],
   firstIndex = 0,
 ): NewEvent[] {
-  const drafts: NewEvent[] = [];
-  for (const item of items) drafts.push(...item.drafts(firstIndex + drafts.length));
-  return drafts;
+  const newEvents: NewEvent[] = [];
+  for (const item of items) newEvents.push(...item.buildEvents(firstIndex + newEvents.length));
+  return newEvents;
 }

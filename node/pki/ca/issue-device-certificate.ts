@@ -1,7 +1,7 @@
 /** Issues a TLS client certificate and key from our CA, with which a relay or device authenticates to the gateway. */
 import { generateKeyPairSync, X509Certificate as NodeCertificate } from 'node:crypto';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
@@ -38,7 +38,7 @@ export async function issueDeviceCertificate(
   const command = {
     type: 'RecordIssuedCertificate',
     authorityId: facts.authorityId,
-    ...toCertificateFacts(certificate, null),
+    ...toCertificateDetails(certificate, null),
     at: meta.atMs,
   } as const;
   await execute(ports.ledger, certificateDecider, certificateStream(sha256), command, meta);

@@ -3,8 +3,6 @@
  * user in one batch.
  *
  * The loser of a race (a message on another gateway) uses the winner's key. Its own is never recorded and is discarded.
- *
- * A draft is an event that has not been appended to the log yet.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -114,11 +112,16 @@ export async function provisionOpenPgpKey(
       at: meta.atMs,
     };
     const userEvents = [...enrolled.events, assigned];
-    const drafts = [
+    const newEvents = [
       ...userEvents.map((event, i) => toNewEvent(userDecider, userStream(address), event, meta, i)),
       toNewEvent(keyRecordDecider, eventRef.stream, generated, meta, userEvents.length),
     ];
-    await tryAppend(ports.ledger, drafts, { stream: userStream(address), version: stored.length }, attempt);
+    await tryAppend(
+      ports.ledger,
+      newEvents,
+      { stream: userStream(address), version: stored.length },
+      attempt,
+    );
     // The next iteration finds this key, or the one that another gateway recorded.
   }
 }
@@ -150,14 +153,14 @@ export async function renewOpenPgpKey(
     const first = current.find(({ facts }) => facts.resident) ?? current[0];
     if (!first) return false;
     const records = current.map(({ facts }) => facts);
-    const drafts = await buildRenewalDrafts(ports, first.facts, records, meta);
+    const newEvents = await buildRenewalEvents(ports, first.facts, records, meta);
     // The expected version detects a concurrent revocation or renewal.
     const expected = { stream: keyStream(first.facts.keyId), version: first.version };
-    if (await tryAppend(ports.ledger, drafts, expected, attempt)) return true;
+    if (await tryAppend(ports.ledger, newEvents, expected, attempt)) return true;
   }
 }
 
-async function buildRenewalDrafts(
+async function buildRenewalEvents(
   ports: CompanyKeyPorts,
   key: KeyDetails,
   records: readonly KeyDetails[],
@@ -172,7 +175,7 @@ async function buildRenewalDrafts(
   const destinations = renewed.map(({ subject, eventRef }) => ({ subject, eventRef }));
   const { subkey, storages } = await addSubkey(ports, key, destinations);
   const { publicKey, notAfter } = await renewPublicKey(ports, key, subkey, meta);
-  const drafts: NewEvent[] = [];
+  const newEvents: NewEvent[] = [];
   for (const [i, { facts, keyId, eventRef }] of renewed.entries()) {
     const { secret: _, resident: __, hsmParts: ___, ...unchanged } = facts;
     const recorded = {
@@ -190,16 +193,16 @@ async function buildRenewalDrafts(
     const decision = keyRecordDecider.decide(command, keyRecordDecider.initialState);
     if (decision.kind === 'refused') throw new Error('a renewed key was refused');
     for (const event of decision.events)
-      drafts.push(toNewEvent(keyRecordDecider, eventRef.stream, event, meta, drafts.length));
+      newEvents.push(toNewEvent(keyRecordDecider, eventRef.stream, event, meta, newEvents.length));
     const assigned = await reassignKey(ports, facts, { keyId, notAfter, at: meta.atMs });
     if (assigned) {
       const owner = userStream(assigned.address);
-      drafts.push(toNewEvent(userDecider, owner, assigned.event, meta, drafts.length));
+      newEvents.push(toNewEvent(userDecider, owner, assigned.event, meta, newEvents.length));
     }
     const retired = { type: 'KeyRetired', at: meta.atMs } as const;
-    drafts.push(toNewEvent(keyRecordDecider, keyStream(facts.keyId), retired, meta, drafts.length));
+    newEvents.push(toNewEvent(keyRecordDecider, keyStream(facts.keyId), retired, meta, newEvents.length));
   }
-  return drafts;
+  return newEvents;
 }
 
 /** The subkey is generated where the key is. Returns the storage fields of each renewed record. */

@@ -10,7 +10,7 @@ import { rmSync } from 'node:fs';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { issueResponderCertificate } from '#node/formats/crypto/x509/issue-responder-certificate.ts';
 import { isHostName, issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { certificatePath, parsePemCertificates, publicKeyPath } from '#node/pki/tls/certificate-folder.ts';
@@ -114,7 +114,7 @@ async function issueCertificate(
   // Record first, so that no certificate is in use without being in the log.
   for (const { certificate, authorityId } of issued.certificates) {
     const { sha256 } = certificate;
-    const facts = toCertificateFacts(certificate, null);
+    const facts = toCertificateDetails(certificate, null);
     const atMs = nowMs();
     const command = { type: 'RecordIssuedCertificate', authorityId, ...facts, at: atMs } as const;
     const reason = 'gateway server certificate';
@@ -205,8 +205,8 @@ export function startResponderCertificates(
   const { ports, models, node, folder, nowMs } = options;
   /** Excludes an offline root. */
   const activeCas = () =>
-    [...models.authorities.authorities()].filter(
-      ({ facts, keyIsAway }) => facts.notAfter > nowMs() && !keyIsAway,
+    [...models.cas.listActive()].filter(
+      ({ facts, isKeyOffline }) => facts.notAfter > nowMs() && !isKeyOffline,
     );
   const responder: RequestedCertificate = {
     folder,

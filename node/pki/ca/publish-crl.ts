@@ -56,7 +56,7 @@ export async function ensureCrl(
   for (let attempt = 0; ; attempt++) {
     const ca = await readCa(ports, authorityId);
     if (!ca) return false;
-    const { crl, crlIsDue, keyIsAway: isKeyOffline = isGoingOffline } = ca.state;
+    const { crl, crlIsDue, isKeyOffline = isGoingOffline } = ca.state;
     const renewBeforeMs = isKeyOffline ? OFFLINE_RENEW_BEFORE_MS : RENEW_BEFORE_MS;
     if (!crlIsDue && crl && crl.nextUpdate >= meta.atMs + renewBeforeMs) return false;
     const thisUpdate = Math.floor(meta.atMs / 1_000) * 1_000; // CRL times are whole seconds.
@@ -78,7 +78,7 @@ export async function ensureCrl(
         : { signature: toBase64Url(signature), revokedCount: countRevoked(ca.state) };
     const issued = { number, thisUpdate, nextUpdate, ...content, at: meta.atMs };
     const stepMeta = metaForStep(meta, `crl|${authorityId}|${number}`);
-    const draft = toNewEvent(caDecider, stream, { type: 'CrlIssued', ...issued }, stepMeta, 0);
-    if (await tryAppend(ports.ledger, [draft], { stream, version: ca.version }, attempt)) return true;
+    const newEvent = toNewEvent(caDecider, stream, { type: 'CrlIssued', ...issued }, stepMeta, 0);
+    if (await tryAppend(ports.ledger, [newEvent], { stream, version: ca.version }, attempt)) return true;
   }
 }

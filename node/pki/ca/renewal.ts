@@ -97,7 +97,7 @@ export async function renewIntermediateCas(
   meta: CommandMeta,
 ): Promise<readonly CaPurpose[]> {
   const root = await readCa(ports);
-  if (!root || root.state.keyIsAway) return [];
+  if (!root || root.state.isKeyOffline) return [];
   const renewed: CaPurpose[] = [];
   for (const purpose of ['people', 'servers'] as const) {
     const issuer = await findIssuingCa(ports, purpose);

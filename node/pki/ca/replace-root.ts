@@ -4,8 +4,6 @@
  *
  * Everything is one append. The old intermediate CAs are revoked, so users get new certificates on demand. Their
  * private keys are kept so that old mail can still be decrypted.
- *
- * A draft is an event that has not been appended to the log yet.
  */
 
 import type { Decider } from '#domain/kernel/decider.ts';
@@ -23,7 +21,7 @@ import {
 } from '#node/storage/ledger/execute.ts';
 import { createRootCa, createSubordinateCa } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { joinDrafts } from './generate-key.ts';
+import { collectEvents } from './generate-key.ts';
 import { readCa, readIssuingCas } from './own-ca.ts';
 import { ensureCrls } from './publish-crl.ts';
 
@@ -31,7 +29,7 @@ import { ensureCrls } from './publish-crl.ts';
 export async function canReplaceRoot(ports: Pick<CaPorts, 'ledger'>): Promise<boolean> {
   const { state } = await readIssuingCas(ports);
   const [root, usersCa] = await Promise.all([readCa(ports), readCa(ports, state.people)]);
-  if (!root || !usersCa || root.state.keyIsAway || state.requests.length > 0) return false;
+  if (!root || !usersCa || root.state.isKeyOffline || state.requests.length > 0) return false;
   return usersCa.certificate.issuer.key === root.certificate.subject.key;
 }
 
@@ -48,7 +46,7 @@ export async function replaceRoot(
   const intermediates = (['people', 'servers'] as const).map((purpose) =>
     createSubordinateCa(ports, settings, root, purpose, state, meta),
   );
-  const drafts = joinDrafts(await Promise.all([root, ...intermediates]));
+  const newEvents = collectEvents(await Promise.all([root, ...intermediates]));
 
   async function addEvents<C, E extends { readonly type: string }, S>(
     decider: Decider<C, E, S, string>,
@@ -57,7 +55,7 @@ export async function replaceRoot(
   ): Promise<void> {
     const decision = decider.decide(command, await loadState(ledger, decider, stream));
     for (const event of decision.kind === 'accepted' ? decision.events : [])
-      drafts.push(toNewEvent(decider, stream, event, meta, drafts.length));
+      newEvents.push(toNewEvent(decider, stream, event, meta, newEvents.length));
   }
 
   const old = await readCa(ports);
@@ -70,6 +68,6 @@ export async function replaceRoot(
   const companyKey = await loadState(ledger, companyKeyDecider, COMPANY_KEY_STREAM);
   if (companyKey !== null)
     await addEvents(keyRecordDecider, keyStream(companyKey), { type: 'RetireKey', at });
-  await appendWithRetry(ledger, drafts, { stream: caStream(ROOT_CA_ID), version: old.version });
+  await appendWithRetry(ledger, newEvents, { stream: caStream(ROOT_CA_ID), version: old.version });
   await ensureCrls(ports, metaForStep(meta, 'lists'));
 }

@@ -1,7 +1,5 @@
 /**
  * Revokes a certificate permanently. If one of our CAs issued it, it appears on that CA's next CRL.
- *
- * A draft is an event that has not been appended to the log yet.
  */
 
 import { BATCH_EVENTS_MAX } from '#consensus/event-log.ts';
@@ -36,7 +34,9 @@ export async function revokeCertificate(
     const decision = certificateDecider.decide(revoke, certificate);
     if (decision.kind === 'refused') return decision;
     if (decision.events.length === 0 || certificate.status === 'absent') return { kind: 'done' };
-    const drafts = decision.events.map((event, i) => toNewEvent(certificateDecider, stream, event, meta, i));
+    const newEvents = decision.events.map((event, i) =>
+      toNewEvent(certificateDecider, stream, event, meta, i),
+    );
     let expected = { stream, version: stored.length };
     const { authorityId } = certificate;
     const issuingCa = authorityId === null ? null : await readCa(ports, authorityId);
@@ -47,12 +47,12 @@ export async function revokeCertificate(
       const caDecision = caDecider.decide(command, issuingCa.state);
       const events = caDecision.kind === 'accepted' ? caDecision.events : [];
       const issuerStream = caStream(issuingCa.facts.authorityId);
-      drafts.push(
-        ...events.map((event, i) => toNewEvent(caDecider, issuerStream, event, meta, drafts.length + i)),
+      newEvents.push(
+        ...events.map((event, i) => toNewEvent(caDecider, issuerStream, event, meta, newEvents.length + i)),
       );
       expected = { stream: issuerStream, version: issuingCa.version };
     }
-    if (await tryAppend(ports.ledger, drafts, expected, attempt)) return { kind: 'done' };
+    if (await tryAppend(ports.ledger, newEvents, expected, attempt)) return { kind: 'done' };
   }
 }
 
@@ -89,12 +89,13 @@ async function revokeBatch(
     const caDecision =
       issuingCa && caDecider.decide({ type: 'RevokeSerials', serials, reason, at }, issuingCa.state);
     const events = caDecision?.kind === 'accepted' ? caDecision.events : [];
-    const drafts = [
+    const newEvents = [
       ...events.map((event, i) => toNewEvent(caDecider, stream, event, meta, i)),
       ...certificates.map(({ facts }, i) =>
         toNewEvent(certificateDecider, certificateStream(facts.sha256), revoked, meta, i + 1),
       ),
     ];
-    if (await tryAppend(ports.ledger, drafts, { stream, version: issuingCa?.version ?? 0 }, attempt)) return;
+    if (await tryAppend(ports.ledger, newEvents, { stream, version: issuingCa?.version ?? 0 }, attempt))
+      return;
   }
 }

@@ -17,10 +17,10 @@ import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { type OwnCa, readCa, readIssuingCas } from './own-ca.ts';
 import { ensureCrl, ensureCrls } from './publish-crl.ts';
 
-const LOAN_MS = HOUR_MS;
+const TEMPORARY_KEY_TTL_MS = HOUR_MS;
 
-/** `key-is-away`: the key is offline. `key-is-here`: it is online. `another-key`: the file holds a different key. */
-export type RootKeyRefusal = 'unknown' | 'key-is-away' | 'key-is-here' | 'another-key';
+/** `key-is-here`: the key is online. `key-mismatch`: the file holds a different key. */
+export type RootKeyRefusal = 'unknown' | 'key-offline' | 'key-is-here' | 'key-mismatch';
 
 export type RootKeyResult<T> =
   | { readonly kind: 'done'; readonly value: T }
@@ -41,12 +41,12 @@ export async function saveRootKey(
 ): Promise<RootKeyResult<Uint8Array>> {
   const root = await readCa(ports);
   if (!root) return refused('unknown');
-  if (root.state.keyIsAway) return refused('key-is-away');
+  if (root.state.isKeyOffline) return refused('key-offline');
   const { keyId, sha256: certificate, der, subject } = root.facts;
   const command = { type: 'RecordKeyExport', keyId, certificate, at: meta.atMs } as const;
   await execute(ports.ledger, exportDecider, exportStream(keyId), command, meta);
   const key = { keyId, certificates: [fromBase64Url(der)], friendlyName: subject };
-  const value = await ports.keys.exportPkcs12({ keys: [key], authorities: [], password });
+  const value = await ports.keys.exportPkcs12({ keys: [key], caCertificates: [], password });
   return { kind: 'done', value };
 }
 
@@ -59,12 +59,12 @@ export async function removeRootKey(
 ): Promise<RootKeyResult<null>> {
   const root = await readCa(ports);
   if (!root) return refused('unknown');
-  if (!(await fileContainsKey(ports, root, file))) return refused('another-key');
+  if (!(await fileContainsKey(ports, root, file))) return refused('key-mismatch');
   const key = await loadState(ports.ledger, keyRecordDecider, keyStream(root.facts.keyId));
   // The file may predate an import into the HSM, from which the key cannot be removed here.
   if (key.status !== 'absent' && key.facts.resident)
     throw new KeysError('key-stays', 'the root key is stored in an HSM');
-  if (!root.state.keyIsAway) {
+  if (!root.state.isKeyOffline) {
     const { state } = await readIssuingCas(ports);
     for (const purpose of ['people', 'servers'] as const) {
       if (state[purpose] === ROOT_CA_ID)
@@ -76,25 +76,30 @@ export async function removeRootKey(
     await execute(ports.ledger, caDecider, caStream(ROOT_CA_ID), command, meta);
   }
   // Also if the removal was already recorded, since the erasure may have been interrupted.
-  await ports.keys.eraseAuthorityKeys({ authorityId: ROOT_CA_ID, keyId: root.facts.keyId });
+  await ports.keys.eraseCaKeys({ authorityId: ROOT_CA_ID, keyId: root.facts.keyId });
   return { kind: 'done', value: null };
 }
 
 /** Loads the key into this gateway's memory only and renews the root's CRL. Returns when the loan expires. */
-export async function lendRootKey(
+export async function loadRootKeyTemporarily(
   ports: CaPorts,
   { p12, password }: KeyFile,
   meta: CommandMeta,
 ): Promise<RootKeyResult<number>> {
   const root = await readCa(ports);
   if (!root) return refused('unknown');
-  const until = meta.atMs + LOAN_MS;
-  const command = { type: 'LendAuthorityKey', until, at: meta.atMs } as const;
-  if (!root.state.keyIsAway) return refused('key-is-here');
-  if (!(await fileContainsKey(ports, root, { p12, password }))) return refused('another-key');
+  const until = meta.atMs + TEMPORARY_KEY_TTL_MS;
+  const command = { type: 'LoadCaKeyTemporarily', until, at: meta.atMs } as const;
+  if (!root.state.isKeyOffline) return refused('key-is-here');
+  if (!(await fileContainsKey(ports, root, { p12, password }))) return refused('key-mismatch');
   // Record first, so that the key is never available without a record.
   await execute(ports.ledger, caDecider, caStream(ROOT_CA_ID), command, meta);
-  await ports.keys.lendKey({ keyId: root.facts.keyId, p12, password, durationMs: LOAN_MS });
+  await ports.keys.loadTemporaryKey({
+    keyId: root.facts.keyId,
+    p12,
+    password,
+    durationMs: TEMPORARY_KEY_TTL_MS,
+  });
   await ensureCrls(ports, metaForStep(meta, 'lists'));
   return { kind: 'done', value: until };
 }

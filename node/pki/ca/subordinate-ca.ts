@@ -1,8 +1,6 @@
 /**
  * An issuing CA for user certificates under an external root: we export a CSR, it is signed elsewhere, and the
  * certificate is installed with its chain.
- *
- * A draft is an event that has not been appended to the log yet.
  */
 
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -22,7 +20,7 @@ import { subordinateExtensions, writeCaName } from '#node/formats/crypto/x509/is
 import { appendWithRetry, type CommandMeta, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
 import { buildSubordinateName, ensureRootCa } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
-import { addImportDrafts, buildIssuerChain, matchesCsr } from './csr-response.ts';
+import { addImportEvents, buildIssuerChain, matchesCsr } from './csr-response.ts';
 import { generateKey } from './generate-key.ts';
 import { buildCrlUrl, readIssuingCas } from './own-ca.ts';
 
@@ -33,7 +31,13 @@ export async function requestCa(ports: CaPorts, settings: CaSettings, meta: Comm
   const number = nextCaNumber(state, 'people');
   const authorityId = `people-${number}`;
   const owner = { kind: 'authority', id: authorityId } as const;
-  const { keyId, publicKey, draft } = await generateKey(ports, settings.issuingKey, owner, 'authority', meta);
+  const { keyId, publicKey, buildEvent } = await generateKey(
+    ports,
+    settings.issuingKey,
+    owner,
+    'authority',
+    meta,
+  );
   const request = await writeCertificateRequest(
     {
       subject: writeCaName(buildSubordinateName(root.certificate, `Issuing ${number}`)),
@@ -45,8 +49,8 @@ export async function requestCa(ports: CaPorts, settings: CaSettings, meta: Comm
   );
   const facts = { authorityId, keyId, request: toBase64Url(request) };
   const requested = { type: 'AuthorityRequested', ...facts, at: meta.atMs } as const;
-  const drafts = [toNewEvent(issuingDecider, ISSUING_STREAM, requested, meta, 0), draft(1)];
-  await appendWithRetry(ports.ledger, drafts, { stream: ISSUING_STREAM, version });
+  const newEvents = [toNewEvent(issuingDecider, ISSUING_STREAM, requested, meta, 0), buildEvent(1)];
+  await appendWithRetry(ports.ledger, newEvents, { stream: ISSUING_STREAM, version });
   return facts;
 }
 
@@ -92,12 +96,12 @@ export async function installCa(
   const at = meta.atMs;
   const chosen = { type: 'IssuingAuthorityChosen', purpose, authorityId, at } as const;
   const created = { type: 'AuthorityCreated', ...facts, at } as const;
-  const drafts = [
+  const newEvents = [
     toNewEvent(issuingDecider, ISSUING_STREAM, chosen, meta, 0),
     toNewEvent(caDecider, caStream(authorityId), created, meta, 1),
   ];
-  await addImportDrafts(ports.ledger, drafts, { leaf: caCertificate, issuers, keyId }, meta);
-  await appendWithRetry(ports.ledger, drafts, { stream: ISSUING_STREAM, version });
+  await addImportEvents(ports.ledger, newEvents, { leaf: caCertificate, issuers, keyId }, meta);
+  await appendWithRetry(ports.ledger, newEvents, { stream: ISSUING_STREAM, version });
   return { kind: 'done', authorityId };
 }
 

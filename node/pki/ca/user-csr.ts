@@ -39,7 +39,7 @@ export async function requestUserCertificate(
   const created = await createUserCsr(ports, settings, user, meta);
   if (created.kind === 'refused') return created;
   const { key, request } = created;
-  await appendWithRetry(ports.ledger, [key.draft(0)], { stream: keyStream(key.keyId), version: 0 });
+  await appendWithRetry(ports.ledger, [key.buildEvent(0)], { stream: keyStream(key.keyId), version: 0 });
   return { kind: 'done', request };
 }
 
@@ -64,7 +64,7 @@ export async function createUserCsr(
   const address = addressKey(user.address);
   const domainName = address.slice(address.lastIndexOf('@') + 1);
   const domain = await loadState(ports.ledger, mailDomainDecider, mailDomainStream(domainName));
-  if (domain.status !== 'ours') return { kind: 'refused', refusal: 'not-our-domain' };
+  if (domain.status !== 'active') return { kind: 'refused', refusal: 'not-our-domain' };
   const { language } = domain.settings;
   const enrol = { type: 'EnrolPerson', address, name: user.name, language, at: meta.atMs } as const;
   const enrolled = await execute(ports.ledger, userDecider, userStream(address), enrol, meta);

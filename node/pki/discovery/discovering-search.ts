@@ -3,7 +3,7 @@
  * most once an hour. Its keys are recorded here, so the search itself returns none.
  */
 import { randomUUID } from 'node:crypto';
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import type { Message } from '#domain/kernel/text/message.ts';
 import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { DISCOVERY_SOURCE, matchesAny } from '#domain/pki/partners/key-search.ts';
@@ -30,7 +30,7 @@ interface Ports extends RecordPorts {
 }
 
 interface Lookup {
-  untilMs: number;
+  expiresAtMs: number;
   /** The accepted statement when the lookup ended. A change by an operator or another gateway invalidates the result. */
   issued?: number | undefined;
   /** Resolves to the reason for a failure, or to null. */
@@ -54,7 +54,9 @@ export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): 
   function getCachedLookup(domain: string): Lookup | null {
     const lookup = lookups.get(domain);
     if (!lookup || lookup.state === 'running') return lookup ?? null;
-    return lookup.untilMs > nowMs() && lookup.issued === getAcceptedStatement(domain)?.issued ? lookup : null;
+    return lookup.expiresAtMs > nowMs() && lookup.issued === getAcceptedStatement(domain)?.issued
+      ? lookup
+      : null;
   }
 
   async function discover(domain: string, lookup: () => Lookup): Promise<string | null> {
@@ -80,12 +82,12 @@ export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): 
     const failure = discover(domain, () => lookup).then((failureReason) => {
       const { keys, issued } = getAcceptedStatement(domain) ?? {};
       const hasExpired = keys?.some(({ expiresAt }) => expiresAt !== null && expiresAt <= nowMs());
-      lookup.untilMs = nowMs() + (failureReason !== null || hasExpired ? MINUTE_MS : HOUR_MS);
+      lookup.expiresAtMs = nowMs() + (failureReason !== null || hasExpired ? MINUTE_MS : HOUR_MS);
       lookup.issued = issued;
       lookup.state = failureReason === null ? 'done' : 'failed';
       return failureReason;
     });
-    const lookup: Lookup = { untilMs: Infinity, failure, state: 'running', summary: null };
+    const lookup: Lookup = { expiresAtMs: Infinity, failure, state: 'running', summary: null };
     lookups.set(domain, lookup);
     return lookup;
   }
@@ -102,7 +104,7 @@ export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): 
   }
 
   const listDueDiscoverySources = (address: string): string[] =>
-    listDiscoverySources(models, address).filter(() => getCachedLookup(domainOf(address))?.state !== 'done');
+    listDiscoverySources(models, address).filter(() => getCachedLookup(getDomain(address))?.state !== 'done');
 
   return {
     ...search,
@@ -112,17 +114,17 @@ export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): 
     ],
     query: (source, address, timeoutMs) =>
       source === DISCOVERY_SOURCE
-        ? queryDomain(domainOf(address), timeoutMs)
+        ? queryDomain(getDomain(address), timeoutMs)
         : search.query(source, address, timeoutMs),
     getSummary(address) {
-      const summary = isDiscoverable(models, address) ? lookups.get(domainOf(address))?.summary : null;
+      const summary = isDiscoverable(models, address) ? lookups.get(getDomain(address))?.summary : null;
       const otherSummary = search.getSummary(address);
       return summary ? joinReasons([otherSummary, summary].filter((part) => part !== '')) : otherSummary;
     },
     async hasNewKeys(address, methods) {
       const before = findDiscoveredDomain(models, address)?.accepted;
       if (listDueDiscoverySources(address).length > 0)
-        await queryDomain(domainOf(address), models.keySearch.search.waitMs);
+        await queryDomain(getDomain(address), models.keySearch.search.waitMs);
       const after = findDiscoveredDomain(models, address)?.accepted;
       return (after !== before && after?.keys.length !== 0) || search.hasNewKeys(address, methods);
     },

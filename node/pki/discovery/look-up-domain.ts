@@ -66,7 +66,7 @@ async function queryDns(
   const candidates: Uint8Array[] = [];
   if (!isWithdrawal(signed)) {
     const keys = await queryDane({ fetch, address: domainKeysAddress(domain), timeoutMs: TIMEOUT_MS });
-    if (keys.kind !== 'answered') throw new Error(keys.reason);
+    if (keys.kind !== 'success') throw new Error(keys.reason);
     candidates.push(...keys.found.certificates, ...keys.found.openPgp);
   }
   return {

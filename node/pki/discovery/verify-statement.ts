@@ -60,7 +60,7 @@ export async function resolveStatementKeys(
 export function toSmimeDomainKey(der: Uint8Array): DomainKey {
   const certificate = readCertificate(der);
   const { publicKey, sha256: fingerprint, notAfterMs: expiresAt } = certificate;
-  const isStrong = publicKey !== null && keyStrength(publicKey).strength === 'fine';
+  const isStrong = publicKey !== null && keyStrength(publicKey).strength === 'strong';
   const canEncrypt =
     ENCRYPTING_TYPE.test(publicKey?.asymmetricKeyType ?? '') && allowsMailUsage(certificate, 'encrypt');
   if (!isStrong || !canEncrypt || isCa(certificate))

@@ -1,6 +1,6 @@
 /** The types of key that Sealgate stores in tokens, and what a token needs in order to use each. */
 import type { KeyObject } from 'node:crypto';
-import type { HsmUse } from './port.ts';
+import type { HsmCapability } from './port.ts';
 
 export type HsmKeyType = 'rsa' | 'ec' | 'ed25519' | 'x25519';
 
@@ -12,7 +12,7 @@ export function hsmKeyType({ asymmetricKeyType: type, asymmetricKeyDetails }: Ke
   return type === 'rsa' || type === 'ed25519' || type === 'x25519' ? type : null;
 }
 
-type Uses = Readonly<Record<string, HsmUse | undefined>>;
+type Uses = Readonly<Record<string, HsmCapability | undefined>>;
 
 export const SIGNING_USES: Uses = { rsa: 'rsa-sign', ec: 'ecdsa-sign', ed25519: 'ed25519-sign' };
 export const DECRYPTION_USES: Uses = { rsa: 'rsa-decrypt', ec: 'ecdh', x25519: 'ecdh' };

@@ -58,12 +58,12 @@ export interface HsmStatus {
     readonly firmware: string;
   } | null;
   /** The uses that this module does not support, each with the missing mechanism (`CKM_…`). */
-  readonly lacks: readonly { readonly use: HsmUse; readonly mechanism: string }[];
+  readonly lacks: readonly { readonly use: HsmCapability; readonly mechanism: string }[];
   readonly sessions: { readonly inUse: number; readonly max: number };
 }
 
 /** A capability that a module may lack. */
-export type HsmUse =
+export type HsmCapability =
   | 'seal'
   | 'move-sealing-key'
   | 'rsa-sign'
@@ -77,7 +77,7 @@ export type HsmUse =
 export type ProtectionAttribute = 'CKA_SENSITIVE' | 'CKA_WRAP_WITH_TRUSTED';
 
 /** What a token rejects in the template of a sealing key. */
-export interface SealingLimit {
+export interface SealingRestriction {
   /** `share`: it accepts only a key that is not extractable, and so cannot pass the key to another token. */
   readonly operation: 'seal' | 'share';
   /** The attribute (`CKA_…`), or the module's error if no single attribute is the cause. */
@@ -119,7 +119,7 @@ export interface HsmPort {
   /** The protection attribute that this token fails to enforce, tested with a temporary key, or null if it enforces both. */
   findUnenforcedProtection(request: Record<never, never>): Promise<ProtectionAttribute | null>;
   /** Tested with temporary keys. Null if the token accepts the whole template. */
-  findSealingLimit(request: Record<never, never>): Promise<SealingLimit | null>;
+  findSealingLimit(request: Record<never, never>): Promise<SealingRestriction | null>;
   /**
    * Generates an AES-256 key that can leave the token only when wrapped with a trusted key, or not at all if the token
    * rejects CKA_WRAP_WITH_TRUSTED.
@@ -158,7 +158,7 @@ export interface HsmPort {
 
 export interface HsmCheck {
   /** `guard` checks that the token exports a sealing key only with the security officer's approval. */
-  readonly use: HsmUse | 'guard' | 'import-key';
+  readonly use: HsmCapability | 'guard' | 'import-key';
   /** Null if the check passed. */
   readonly problem: string | null;
   /** The check could not run, because one that it depends on has failed. */

@@ -10,7 +10,7 @@ export interface FoundKeys {
 
 export type LookupResult =
   | {
-      readonly kind: 'answered';
+      readonly kind: 'success';
       readonly found: FoundKeys;
       /** Why the domain is assumed to have no Web Key Directory. */
       readonly noDirectoryReason?: string;
@@ -23,7 +23,7 @@ export type LookupResult =
       readonly reason: string;
       readonly retryAtMs?: number;
       /** The server may well answer other requests. */
-      readonly isIsolated?: true;
+      readonly isRequestSpecific?: true;
     };
 
 export interface LookupRequest {
@@ -38,10 +38,10 @@ export interface LookupRequest {
 /** A key with many subkeys is about 20 KB. A server may return several, with third-party signatures. */
 export const RESPONSE_BYTES_MAX = 2 * 1024 * 1024;
 
-export const NOT_FOUND: LookupResult = { kind: 'answered', found: { certificates: [], openPgp: [] } };
+export const NOT_FOUND: LookupResult = { kind: 'success', found: { certificates: [], openPgp: [] } };
 
 export const openPgpResult = (bytes: Uint8Array): LookupResult => ({
-  kind: 'answered',
+  kind: 'success',
   found: { certificates: [], openPgp: [bytes] },
 });
 
@@ -60,7 +60,7 @@ export function httpStatusFailure({
     kind: 'unavailable',
     reason: `HTTP status ${status}`,
     ...(retryAtMs !== undefined && { retryAtMs }),
-    ...(status === 500 && retryAtMs === undefined && { isIsolated: true }),
+    ...(status === 500 && retryAtMs === undefined && { isRequestSpecific: true }),
   };
 }
 

@@ -29,7 +29,7 @@ const REQUEST_MS = 60_000; // Longer than a message waits: a slow server's respo
 const REFRESH_RETRY_MS = 60_000; // Doubles with each failed refresh, up to CACHE_MS.
 const ENTRIES_MAX = 50_000; // A busy hour's addresses, at a few hundred bytes each.
 
-type Failure = Exclude<LookupResult, { kind: 'answered' }>;
+type Failure = Exclude<LookupResult, { kind: 'success' }>;
 
 interface CacheEntry {
   /** Until then there is no new request, and an unused result is served. */
@@ -115,7 +115,7 @@ export function createPartnerKeySearch(ports: SearchPorts): PartnerKeySearch {
     // Requests that were already in flight do not cancel a `Retry-After`.
     const pause = paused.get(server);
     if (pause?.failure.retryAtMs !== undefined && pause.untilMs > nowMs()) return;
-    if (response.kind === 'unavailable' && !response.isIsolated)
+    if (response.kind === 'unavailable' && !response.isRequestSpecific)
       setBounded(paused, server, {
         untilMs: computeRetryTime(nowMs(), response.retryAtMs),
         failure: response,
@@ -137,7 +137,7 @@ export function createPartnerKeySearch(ports: SearchPorts): PartnerKeySearch {
     if (previous && previous.untilMs > nowMs()) return previous;
     const response = request(source, address).then((result) => {
       entry.summary = describeResult(source.name, result);
-      if (result.kind !== 'answered') entry.untilMs = computeRetryTime(nowMs(), result.retryAtMs);
+      if (result.kind !== 'success') entry.untilMs = computeRetryTime(nowMs(), result.retryAtMs);
       else if (result.incompleteReason) entry.untilMs = computeRetryTime(nowMs());
       else entry.untilMs = nowMs() + (result.noDirectoryReason ? NO_DIRECTORY_MS : CACHE_MS);
       if (isComplete(result) && !hasKeys(result)) entry.response = null;
@@ -164,7 +164,7 @@ export function createPartnerKeySearch(ports: SearchPorts): PartnerKeySearch {
     if (previous && previous.untilMs > nowMs()) return [];
     const response = await request(source, address, byFingerprint ? fingerprint : undefined);
     if (
-      response.kind !== 'answered' ||
+      response.kind !== 'success' ||
       response.noDirectoryReason ||
       (response.incompleteReason && response.found.openPgp.length === 0)
     ) {
@@ -208,7 +208,7 @@ export function createPartnerKeySearch(ports: SearchPorts): PartnerKeySearch {
         kind: 'unavailable',
         reason: 'no answer in time',
       }));
-      if (response.kind === 'answered') entry.keysDigest = digestKeys(response);
+      if (response.kind === 'success') entry.keysDigest = digestKeys(response);
       return response;
     },
     markUsed(name, recipient, problem) {
@@ -251,20 +251,20 @@ function setBounded<T>(map: Map<string, T>, key: string, value: T): void {
 }
 
 const hasKeys = (response: LookupResult): boolean =>
-  response.kind === 'answered' && response.found.certificates.length + response.found.openPgp.length > 0;
+  response.kind === 'success' && response.found.certificates.length + response.found.openPgp.length > 0;
 
 function digestKeys(response: LookupResult): string {
-  if (response.kind !== 'answered') return '';
+  if (response.kind !== 'success') return '';
   const hash = createHash('sha256');
   for (const file of [...response.found.certificates, ...response.found.openPgp]) hash.update(file);
   return hash.digest('base64');
 }
 
 const isComplete = (response: LookupResult): boolean =>
-  response.kind === 'answered' && !response.incompleteReason;
+  response.kind === 'success' && !response.incompleteReason;
 
 function describeResult(source: string, response: LookupResult): Message {
-  if (response.kind !== 'answered') return reason('lookup.failed', { source, detail: response.reason });
+  if (response.kind !== 'success') return reason('lookup.failed', { source, detail: response.reason });
   if (response.incompleteReason)
     return reason('lookup.incomplete', { source, detail: response.incompleteReason });
   if (hasKeys(response)) return reason('lookup.found', { source });

@@ -57,7 +57,7 @@ export async function queryWkd({ fetch, address, timeoutMs }: WkdRequest): Promi
     !(response.isHostNotFound || response.code === 'EUNRESOLVED' || response.code === 'EAI_AGAIN')
   ) {
     const result = await toWkdResult(response, advanced, request);
-    if (result.kind !== 'answered' || !result.noDirectoryReason) return result;
+    if (result.kind !== 'success' || !result.noDirectoryReason) return result;
     // Unless it comes from a DNS wildcard, this host name exists only for the directory, so the directory is down.
     const wildcardProbe = await request(`https://openpgpkey-${randomBytes(6).toString('hex')}.${domain}/`, {
       method: 'HEAD',
@@ -68,7 +68,7 @@ export async function queryWkd({ fetch, address, timeoutMs }: WkdRequest): Promi
     return {
       kind: 'unavailable',
       reason: `${result.noDirectoryReason}, although openpgpkey.${domain} exists`,
-      isIsolated: true,
+      isRequestSpecific: true,
       refusedBy: result.refusedBy,
     };
   }
@@ -76,12 +76,12 @@ export async function queryWkd({ fetch, address, timeoutMs }: WkdRequest): Promi
   const result = await toWkdResult(await request(direct), direct, request);
   // After a DNS failure the first host may exist, so only a key is conclusive.
   const isConclusive =
-    response.code !== 'EAI_AGAIN' || (result.kind === 'answered' && result.found.openPgp.length > 0);
+    response.code !== 'EAI_AGAIN' || (result.kind === 'success' && result.found.openPgp.length > 0);
   return isConclusive ? result : toFailedLookup(response);
 }
 
-const noDirectory = (detail: string): LookupResult & { kind: 'answered' } => ({
-  kind: 'answered',
+const noDirectory = (detail: string): LookupResult & { kind: 'success' } => ({
+  kind: 'success',
   found: { certificates: [], openPgp: [] },
   noDirectoryReason: `no Web Key Directory: ${detail}`,
 });
@@ -184,7 +184,7 @@ async function send(url: string, { authority }: Server, lookup: LookupRequest): 
   if (response.status !== 200) return httpStatusFailure(response);
   return looksLikeOpenPgp(response.bytes)
     ? openPgpResult(response.bytes)
-    : { kind: 'unavailable', reason: NOT_A_KEY, isIsolated: true };
+    : { kind: 'unavailable', reason: NOT_A_KEY, isRequestSpecific: true };
 }
 
 /** `hkps` is HTTPS on the default port; `hkp` is HTTP on its own port. */
@@ -220,7 +220,7 @@ export async function queryDane({ fetch, address, timeoutMs }: LookupRequest): P
   if (failure && records.every((list) => list.length === 0)) return toFailedLookup(failure);
   const [keys = [], certificates = []] = records;
   return {
-    kind: 'answered',
+    kind: 'success',
     found: { openPgp: keys, certificates: certificates.flatMap((record) => parseSmimeaRecord(record) ?? []) },
     ...(failure && { incompleteReason: failure.detail }),
   };
@@ -274,12 +274,12 @@ async function queryLdap(
   const found = { certificates: values(CERTIFICATES), openPgp: values(['pgpkey']) };
   const { entries, skippedReferrals: referrals = [] } = response;
   if (entries.length > ENTRIES_MAX)
-    return { kind: 'answered', found, incompleteReason: `more than ${ENTRIES_MAX} entries match` };
+    return { kind: 'success', found, incompleteReason: `more than ${ENTRIES_MAX} entries match` };
   if (entries.length === 0 && referrals.length > 0) {
     const incompleteReason = `the directory refers to ${referrals.join(', ')}: narrow the base, or use a server that has all entries`;
-    return { kind: 'answered', found, incompleteReason };
+    return { kind: 'success', found, incompleteReason };
   }
-  return { kind: 'answered', found };
+  return { kind: 'success', found };
 }
 
 /** Whether the source can look up an OpenPGP key by fingerprint. */

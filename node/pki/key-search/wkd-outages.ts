@@ -84,7 +84,7 @@ export function wkdWithOutageDetection({ fetch, layout, nowMs, log, publicHost }
   return async (lookup) => {
     const { domain } = splitAddress(lookup.address);
     const result = await queryWkd({ ...lookup, fetch: { exchange } });
-    if (result.kind === 'answered' && result.found.openPgp.length > 0) record('served', domain);
+    if (result.kind === 'success' && result.found.openPgp.length > 0) record('served', domain);
     if (result.refusedBy) {
       record('refused', result.refusedBy);
       firewallCheck ??= isFirewalled().finally(() => {
@@ -96,11 +96,11 @@ export function wkdWithOutageDetection({ fetch, layout, nowMs, log, publicHost }
           reason: 'every web server refuses the connection; a firewall may block port 443',
         };
     }
-    if (result.kind === 'answered' && result.noDirectoryReason && recent('served').includes(domain))
+    if (result.kind === 'success' && result.noDirectoryReason && recent('served').includes(domain))
       return {
         kind: 'unavailable',
         reason: `${result.noDirectoryReason}, although it served keys recently`,
-        isIsolated: true,
+        isRequestSpecific: true,
       };
     return result;
   };

@@ -13,7 +13,7 @@ import type { KnownCertificate } from '#projections/certificates.ts';
 import type { AssignedKey } from '#projections/key-assignments.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { certificatesSeenBy, partnerKeysSeenBy } from '#projections/upload-trust.ts';
+import { listVisibleCertificates, listVisiblePartnerKeys } from '#projections/upload-trust.ts';
 import {
   type EncryptionValidator,
   selectEncryptionCertificate,
@@ -66,7 +66,7 @@ function listClientCertificates(
   assigned: readonly AssignedKey[],
 ): KnownCertificate[] {
   const byAddress = addresses.flatMap((name) =>
-    certificatesSeenBy(models, name, models.users.findOrganisation(name)),
+    listVisibleCertificates(models, name, models.users.findOrganisation(name)),
   );
   const asTrusted = (sha256: string, since: number): KnownCertificate[] => {
     const certificate = models.certificates.get(sha256);
@@ -99,7 +99,7 @@ function listClientOpenPgpKeys(
   assigned: readonly AssignedKey[],
 ): KnownPartnerKey[] {
   const byAddress = addresses.flatMap((name) =>
-    partnerKeysSeenBy(models, name, models.users.findOrganisation(name)),
+    listVisiblePartnerKeys(models, name, models.users.findOrganisation(name)),
   );
   const fromAssignments = assigned.flatMap(({ key, since }): KnownPartnerKey[] => {
     const partnerKey = key.startsWith('openpgp/')

@@ -1,5 +1,5 @@
 /** Selects the discovered domain keys to encrypt to. They are the last resort, after personal and assigned keys. */
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { DiscoveredDomain, DomainKey } from '#domain/pki/discovery/discovered-domain.ts';
 import { coversAddress } from '#domain/pki/discovery/discovery-settings.ts';
@@ -12,7 +12,7 @@ export const isDiscoverable = ({ discoverySettings, users }: ReadModels, address
 
 /** Null unless discovery applies to the address and has found its domain. */
 export const findDiscoveredDomain = (models: ReadModels, address: string): DiscoveredDomain =>
-  isDiscoverable(models, address) ? models.discoveredDomains.getState(domainOf(address)) : null;
+  isDiscoverable(models, address) ? models.discoveredDomains.getState(getDomain(address)) : null;
 
 export interface DiscoveredKeys {
   readonly smime: Uint8Array | null;
@@ -31,7 +31,7 @@ export function findDiscoveredKeys(
   const discovered = findDiscoveredDomain(models, address);
   if (!discovered) return null;
   const { keys, via } = discovered.accepted;
-  const domain = domainOf(address);
+  const domain = getDomain(address);
   const usable = keys.filter((key) => checkDomainKey(models, key, nowMs) === null);
   const unusable = keys.filter((key) => !usable.includes(key));
   const keyBytes = (technology: DomainKey['technology']): Uint8Array | null => {

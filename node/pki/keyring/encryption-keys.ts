@@ -15,19 +15,19 @@ import { isPostQuantum } from '#node/formats/crypto/x509/post-quantum.ts';
 import {
   type CertificateValidator,
   type EncryptionCandidate,
-  LookupFailed,
+  LookupFailedError,
 } from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { AssignedKey } from '#projections/key-assignments.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { certificatesSeenBy, partnerKeysSeenBy } from '#projections/upload-trust.ts';
+import { listVisibleCertificates, listVisiblePartnerKeys } from '#projections/upload-trust.ts';
 
 export interface KeySelection {
   readonly found: Uint8Array | null;
   readonly reason: Reason;
   /** Set if a certificate may be usable but could not be validated. */
-  readonly unchecked?: FailedLookup | undefined;
+  readonly failedLookup?: FailedLookup | undefined;
 }
 
 /**
@@ -42,9 +42,9 @@ async function findFirstKey(
   find: (name: string, assigned: readonly AssignedKey[]) => Promise<KeySelection>,
 ): Promise<KeySelection> {
   const variants = models.keyAssignments.listAddressVariants(address);
-  const names = hasOwnKey(models, address, nowMs, organisation) ? variants.slice(0, 1) : variants;
+  const names = hasExactAddressKey(models, address, nowMs, organisation) ? variants.slice(0, 1) : variants;
   const reasons: Reason[] = [];
-  let unchecked: FailedLookup | undefined;
+  let failedLookup: FailedLookup | undefined;
   for (const [index, name] of names.entries()) {
     const selection = await find(
       name,
@@ -52,19 +52,24 @@ async function findFirstKey(
     );
     if (selection.found) return selection;
     reasons.push(selection.reason);
-    unchecked ??= selection.unchecked;
+    failedLookup ??= selection.failedLookup;
   }
-  return { found: null, reason: reasonList(uniqueReasons(reasons)), ...(unchecked && { unchecked }) };
+  return { found: null, reason: reasonList(uniqueReasons(reasons)), ...(failedLookup && { failedLookup }) };
 }
 
-function hasOwnKey(models: ReadModels, address: string, nowMs: number, organisation: string | null): boolean {
+function hasExactAddressKey(
+  models: ReadModels,
+  address: string,
+  nowMs: number,
+  organisation: string | null,
+): boolean {
   const isUnexpired = (expiry: number | null): boolean => expiry === null || expiry > nowMs;
   return (
-    certificatesSeenBy(models, address, organisation).some(
+    listVisibleCertificates(models, address, organisation).some(
       ({ trust, status, facts }) =>
         trust === 'trusted' && status !== 'revoked' && isUnexpired(facts.notAfter),
     ) ||
-    partnerKeysSeenBy(models, address, organisation).some(
+    listVisiblePartnerKeys(models, address, organisation).some(
       ({ status, facts }) => status === 'trusted' && isUnexpired(facts.expiresAt),
     )
   );
@@ -81,7 +86,7 @@ export function findEncryptionCertificate(
   organisation: string | null = null,
 ): Promise<KeySelection> {
   return findFirstKey(models, address, nowMs, organisation, async (name, assigned) => {
-    const byAddress = certificatesSeenBy(models, name, organisation);
+    const byAddress = listVisibleCertificates(models, name, organisation);
     const trusted = byAddress.filter(({ trust }) => trust === 'trusted');
     const fromAssignments = assigned.flatMap(({ key, since }): KnownCertificate[] => {
       const certificate = models.certificates.get(key.replace(/^smime\//, ''));
@@ -114,7 +119,7 @@ export function findEncryptionOpenPgpKey(
   organisation: string | null = null,
 ): Promise<KeySelection> {
   return findFirstKey(models, address, nowMs, organisation, async (name, assigned) => {
-    const byAddress = partnerKeysSeenBy(models, name, organisation);
+    const byAddress = listVisiblePartnerKeys(models, name, organisation);
     const trusted = byAddress.filter(({ status }) => status === 'trusted');
     const fromAssignments = assigned.flatMap(({ key, since }): KnownPartnerKey[] => {
       const partnerKey = models.partnerKeys.get(key.replace(/^openpgp\//, ''));
@@ -145,7 +150,7 @@ export async function selectEncryptionCertificate(
     const candidate = toCandidate(certificate);
     const isCurrent = !candidate.revoked && certificate.facts.notAfter >= nowMs;
     const recordLookupFailure = (error: unknown): false => {
-      if (!(error instanceof LookupFailed)) throw error;
+      if (!(error instanceof LookupFailedError)) throw error;
       failedLookups.set(candidate.id, error.lookup);
       return false;
     };
@@ -168,8 +173,8 @@ export async function selectEncryptionCertificate(
     }),
   );
   const first = choice.unusable.find(isUnchecked);
-  const unchecked = first && { unchecked: failedLookups.get(first.candidate.id) };
-  return { found: null, reason: reasonList(reasons), ...unchecked };
+  const lookupFailure = first && { failedLookup: failedLookups.get(first.candidate.id) };
+  return { found: null, reason: reasonList(reasons), ...lookupFailure };
 }
 
 function toCandidate(certificate: KnownCertificate): Candidate {

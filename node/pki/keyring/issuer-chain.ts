@@ -12,7 +12,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 const ISSUERS_MAX = 8; // Real chains have two or three.
 const CHAINS_MAX = 20_000; // The user certificates that messages use between two changes of CAs.
 
-type Models = Pick<ReadModels, 'authorities' | 'certificates'>;
+type Models = Pick<ReadModels, 'cas' | 'certificates'>;
 
 interface Chains {
   readonly revision: string;
@@ -26,8 +26,8 @@ export function getKnownIssuerChain(
   models: Models,
   certificate: X509Certificate,
 ): readonly X509Certificate[] {
-  const { authorities, certificates } = models;
-  const revision = `${authorities.revision} ${certificates.authoritiesRevision}`;
+  const { cas, certificates } = models;
+  const revision = `${cas.revision} ${certificates.caRevision}`;
   let chains = cache.get(certificates);
   if (chains?.revision !== revision || chains.byCertificate.size >= CHAINS_MAX) {
     chains = { revision, byCertificate: new Map() };
@@ -47,11 +47,11 @@ export function getKnownIssuerChain(
 }
 
 function findIssuer(
-  { authorities, certificates }: Models,
+  { cas, certificates }: Models,
   certificate: X509Certificate,
 ): X509Certificate | undefined {
   const name = formatDn(certificate.issuer);
-  return [...certificates.authorities(), ...authorities.authorities(), ...authorities.anchors()]
+  return [...certificates.listCas(), ...cas.listActive(), ...cas.anchors()]
     .filter(({ facts }) => facts.subject === name)
     .map(({ facts }) => readCertificateCached(fromBase64Url(facts.der)))
     .find((candidate) => certificate.isSignedBy(candidate));

@@ -7,7 +7,7 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress, domainSignerAddress } from '#domain/users/domain-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { partnerKeysSeenBy } from '#projections/upload-trust.ts';
+import { listVisiblePartnerKeys } from '#projections/upload-trust.ts';
 import { listOwnOpenPgpKeys } from './own-keys.ts';
 
 /** The candidate keys, and whether each is trusted. */
@@ -30,7 +30,7 @@ export function findOpenPgpSigners(
   const keys = request.addresses.flatMap((address) => [
     ...listGatewayKeys(models, address.slice(address.lastIndexOf('@') + 1)),
     // One verdict serves the recipients of all organisations.
-    ...partnerKeysSeenBy(models, address, null).map((key) => ({
+    ...listVisiblePartnerKeys(models, address, null).map((key) => ({
       publicKey: fromBase64Url(key.facts.publicKey),
       fingerprint: key.fingerprint,
       trusted: key.status === 'trusted',
@@ -51,7 +51,7 @@ function listGatewayKeys(models: ReadModels, domain: string): OpenPgpSigners['ke
   const { keyAssignments } = models;
   const assigned = new Set(keyAssignments.get(domain).keys.map(({ key }) => key));
   const names = [domainKeysAddress(domain), domainSignerAddress(domain)];
-  const partnerKeys = new Set(names.flatMap((name) => partnerKeysSeenBy(models, name, null)));
+  const partnerKeys = new Set(names.flatMap((name) => listVisiblePartnerKeys(models, name, null)));
   const partnerEntries = [...partnerKeys]
     .filter(({ status }) => status !== 'revoked')
     .map(({ facts, fingerprint, status }) => {

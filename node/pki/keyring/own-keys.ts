@@ -4,7 +4,7 @@
  * `models.keyAssignments` holds the keys that operators assigned to addresses and domains.
  */
 
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
@@ -40,7 +40,7 @@ export function listDecryptionCertificates(
   withDomain = true,
 ): OwnCertificate[] {
   const assigned = listAssignedFingerprints(models, address, 'smime', withDomain).flatMap((sha256) =>
-    findAssignedKeys(models, sha256, domainOf(address)),
+    findAssignedKeys(models, sha256, getDomain(address)),
   );
   const names = withDomain ? [...new Set([address, domainKeysOwner(address)])] : [address];
   const all = [...names.flatMap((name) => listCertifiedKeys(models, name)), ...assigned];
@@ -50,7 +50,7 @@ export function listDecryptionCertificates(
   );
 }
 
-const domainKeysOwner = (address: string): string => domainKeysAddress(domainOf(address));
+const domainKeysOwner = (address: string): string => domainKeysAddress(getDomain(address));
 
 /** Fingerprints of the keys that operators assigned to the address or its domain. */
 function listAssignedFingerprints(

@@ -6,7 +6,7 @@ import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { CertifiedKey } from '#domain/users/user.ts';
 import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { RENEW_BEFORE_MS } from '#node/pki/ca/key-status.ts';
-import { type ClockWatch, clockUncertainError, timeBounds } from '#node/platform/clock/clock-watch.ts';
+import { type ClockMonitor, clockUncertainError, timeBounds } from '#node/platform/clock/clock-watch.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type OwnCertificate, type OwnOpenPgpKey, toOwnCertificate, toOwnOpenPgpKey } from './own-keys.ts';
 
@@ -35,7 +35,7 @@ export interface SigningPorts {
   readonly models: ReadModels;
   readonly provision: ProvisionKeys;
   readonly nowMs: () => number;
-  readonly clock?: ClockWatch;
+  readonly clock?: ClockMonitor;
 }
 
 /** The keys of the author or of the author's domain, as the rule specifies. */

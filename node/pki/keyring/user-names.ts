@@ -1,6 +1,6 @@
 /** Distinguishes a subaddress of one of our users from another user's address that only looks like one. */
 
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 type Models = Pick<ReadModels, 'keyAssignments' | 'directory' | 'users'>;
@@ -18,5 +18,5 @@ function isOtherUser({ keyAssignments, directory, users }: Models, address: stri
   if (user === null) return false;
   // `mark` is the domain's subaddress delimiter. Sending from `name+tag@` enrols that address too, and
   // nobody's name contains a plus sign.
-  return user.byOperator === true || keyAssignments.get(domainOf(address)).mark !== '+';
+  return user.byOperator === true || keyAssignments.get(getDomain(address)).mark !== '+';
 }

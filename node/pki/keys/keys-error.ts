@@ -9,7 +9,7 @@ type KeysErrorCode =
   | 'key-stays';
 
 /** The end of an `unavailable` message when no gateway's token has the key, so that waiting will not help. */
-export const KEY_IN_NO_TOKEN_MESSAGE = 'no gateway has a token with it';
+export const KEY_NOT_IN_HSM_MESSAGE = 'no gateway has a token with it';
 
 export class KeysError extends Error {
   readonly code: KeysErrorCode;

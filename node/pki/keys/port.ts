@@ -9,7 +9,7 @@
  * HSM keys behave like keys sealed in the log, except that they can be `unavailable` and cannot be exported
  * (`key-stays`).
  *
- * A `subject` is the owner of a secret, such as `person/<address>`. A `series` is the version number of a rotated key.
+ * A `subject` is the owner of a secret, such as `person/<address>`. A `keyVersion` numbers a rotated key.
  * A `box` is a short secret encrypted to an X25519 public key.
  */
 
@@ -86,7 +86,7 @@ export interface GeneratedOpenPgpKey {
 }
 
 /** The cluster's internal CAs: for gateway-to-gateway connections, etcd members and etcd clients. */
-export type NodeAuthorityName = 'gateway' | 'peer' | 'client';
+export type NodeCaName = 'gateway' | 'peer' | 'client';
 
 /** What a PKCS#12 file holds, without its secrets. */
 export interface Pkcs12Listing {
@@ -189,7 +189,7 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
   exportPkcs12(request: {
     /** Each key with its certificates (DER), the current one first. */
     keys: readonly { keyId: string; certificates: readonly Uint8Array[]; friendlyName: string }[];
-    authorities: readonly Uint8Array[];
+    caCertificates: readonly Uint8Array[];
     password: string;
   }): Promise<Uint8Array>;
   /** Exports a binary, passphrase-protected transferable secret key for an operator. `publicKey` is the current public key. */
@@ -198,9 +198,14 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
    * Loads the erased key `keyId` from `p12` into this process's memory for at most `durationMs`. Errors: `wrong-password`;
    * `malformed` if the file does not contain the key.
    */
-  lendKey(request: { keyId: string; p12: Uint8Array; password: string; durationMs: number }): Promise<void>;
+  loadTemporaryKey(request: {
+    keyId: string;
+    p12: Uint8Array;
+    password: string;
+    durationMs: number;
+  }): Promise<void>;
   /** Permanently erases a CA's private keys on all gateways. Other gateways may keep them in memory for ten minutes. */
-  eraseAuthorityKeys(request: { authorityId: string; keyId: string }): Promise<void>;
+  eraseCaKeys(request: { authorityId: string; keyId: string }): Promise<void>;
   /**
    * Permanently erases a user's or external user's data key on all gateways, and thus everything it seals. Evicts
    * `keyIds` from memory. A CA's data key is erased only for keys that have been moved into an HSM.
@@ -216,10 +221,10 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
   /** The MAC for our status header: HMAC-SHA-256 under a cluster-wide key. */
   mac(request: { purpose: 'status-header'; data: Uint8Array }): Promise<Uint8Array>;
   /** The SubjectPublicKeyInfo of a cluster CA. Its key is generated on first use. */
-  nodeAuthorityKey(request: { authority: NodeAuthorityName; series: number }): Promise<Uint8Array>;
-  signAsNodeAuthority(request: {
-    authority: NodeAuthorityName;
-    series: number;
+  getNodeCaPublicKey(request: { authority: NodeCaName; keyVersion: number }): Promise<Uint8Array>;
+  signWithNodeCa(request: {
+    authority: NodeCaName;
+    keyVersion: number;
     scheme: SignatureScheme;
     tbs: Uint8Array;
   }): Promise<Uint8Array>;
@@ -251,23 +256,23 @@ export interface ClusterKeyPort {
   /**
    * Rotates the cluster key so that a removed gateway knows no key in use. `holders` are the remaining gateways.
    * Calling again with the same name resumes an interrupted rotation. Resolves once every value is wrapped with the new
-   * key and series `series` of the shared keys (spool, status header) has begun.
+   * key and version `keyVersion` of the shared keys (spool, status header) has begun.
    */
-  replaceClusterKey(request: {
+  rotateClusterKey(request: {
     replacement: string;
-    series: number;
+    keyVersion: number;
     holders: readonly ClusterKeyHolder[];
   }): Promise<{ wrapped: number }>;
-  /** Another gateway has begun this series. Messages are sealed with it from now on. */
-  refreshSecrets(request: { series: number }): Promise<void>;
+  /** Another gateway has begun this version. Messages are sealed with it from now on. */
+  refreshSecrets(request: { keyVersion: number }): Promise<void>;
   /** Why this gateway cannot move the cluster key to where the log says it belongs. Empty if there is no problem. */
   masterKeyProblem(request: Record<never, never>): Promise<string>;
   /** The progress of a rotation running on this gateway, or null if there is none. */
-  replacementProgress(request: Record<never, never>): Promise<{ done: number; of: number } | null>;
+  rotationProgress(request: Record<never, never>): Promise<{ done: number; of: number } | null>;
 }
 
-// The part of KeysPort for external users' passwords, and the links and orders that carry them. Errors are as described
-// above. A PDF pair is one sender and one recipient who share a PDF password. An order is a request to the messenger,
+// The part of KeysPort for external users' passwords, and the links and requests that carry them. Errors are as described
+// above. A PDF pair is one sender and one recipient who share a PDF password. The messenger is
 // the external service that delivers passwords, for example by SMS.
 
 /**
@@ -293,7 +298,7 @@ export interface ResetWebmailPassword {
   readonly lock: PasswordLock | null;
 }
 
-export interface OpenedWebmailAccount extends ResetWebmailPassword {
+export interface CreatedWebmailAccount extends ResetWebmailPassword {
   /** The account's name on the webmail servers. */
   readonly name: string;
   /** Raw X25519. */
@@ -328,17 +333,17 @@ export interface PasswordsPort {
   /** The webmail servers' name for the mailbox that belongs to this password. Works even after the password is erased. */
   pdfMailboxName(request: { stream: string; version: number }): Promise<string>;
   /** Generates the key and initial password of an external user's mailbox. `eventRef` names the event that will carry both. */
-  openWebmailAccount(request: {
+  createWebmailAccount(request: {
     address: string;
     form: PasswordForm;
     bits: number;
     isShort?: boolean | undefined;
     eventRef: SecretEventRef;
-  }): Promise<OpenedWebmailAccount>;
-  /** Generates a new password for the key in event `opened`, or reuses that of another account of the address. */
+  }): Promise<CreatedWebmailAccount>;
+  /** Generates a new password for the key in event `createdVersion`, or reuses that of another account of the address. */
   resetWebmailPassword(request: {
     stream: string;
-    opened: number;
+    createdVersion: number;
     sameAs?: { stream: string; version: number } | undefined;
     form: PasswordForm;
     bits: number;
@@ -352,7 +357,7 @@ export interface PasswordsPort {
   /** Rejects with `malformed` unless this cluster sealed the token for this purpose. */
   openToken(request: { purpose: TokenPurpose; token: string }): Promise<Uint8Array>;
   /** Signs an order to the external messenger (Ed25519), which knows the raw public key. */
-  signMessengerOrder(request: {
+  signMessengerRequest(request: {
     data: Uint8Array;
   }): Promise<{ signature: Uint8Array; publicKey: Uint8Array }>;
 }
@@ -373,12 +378,12 @@ export const KEYS_METHODS: Methods<KeysPort> = {
   exportPkcs12: true,
   exportOpenPgp: true,
   extendOpenPgp: true,
-  lendKey: true,
+  loadTemporaryKey: true,
   eraseDataKey: true,
   replicateDataKey: true,
   movePdfPassword: true,
   pdfMailboxName: true,
-  eraseAuthorityKeys: true,
+  eraseCaKeys: true,
   sign: true,
   unwrapRsa: true,
   deriveSharedSecret: true,
@@ -390,22 +395,22 @@ export const KEYS_METHODS: Methods<KeysPort> = {
   mac: true,
   nodeKey: true,
   distributeClusterKey: true,
-  nodeAuthorityKey: true,
-  signAsNodeAuthority: true,
-  replaceClusterKey: true,
+  getNodeCaPublicKey: true,
+  signWithNodeCa: true,
+  rotateClusterKey: true,
   refreshSecrets: true,
   masterKeyProblem: true,
-  replacementProgress: true,
+  rotationProgress: true,
   generatePdfPassword: true,
   sealPhoneNumber: true,
   openPhoneNumber: true,
   sealPdfPassword: true,
   checkPdfPassword: true,
   showPdfPassword: true,
-  openWebmailAccount: true,
+  createWebmailAccount: true,
   resetWebmailPassword: true,
   showWebmailPassword: true,
   sealToken: true,
   openToken: true,
-  signMessengerOrder: true,
+  signMessengerRequest: true,
 };

@@ -29,10 +29,14 @@ export interface PdfKeysPort {
   pdfMailbox(request: { stream: string; version: number }): Promise<PdfMailbox>;
   /** The gateway-generated password in event `version` of a webmail account. */
   webmailPassword(request: { stream: string; version: number }): Promise<string>;
-  /** An account's key for one sign-in method, in PKCS#8. `opened` is the version of the event that created the account. */
-  webmailPrivateKey(request: { stream: string; opened: number; method: SignInMethod }): Promise<Uint8Array>;
+  /** An account's key for one sign-in method, in PKCS#8. `createdVersion` is the version of the event that created the account. */
+  webmailPrivateKey(request: {
+    stream: string;
+    createdVersion: number;
+    method: SignInMethod;
+  }): Promise<Uint8Array>;
   /** The raw public keys for the messages that a code opens. */
-  webmailCodeKeys(request: { stream: string; opened: number }): Promise<CodeKeys>;
+  webmailCodeKeys(request: { stream: string; createdVersion: number }): Promise<CodeKeys>;
   /** The key from which webmail servers derive account names. */
   webmailNameKey(request: Record<never, never>): Promise<Uint8Array>;
   /** The cluster secret from which one-time codes or message links are derived. Webmail servers never get it. */

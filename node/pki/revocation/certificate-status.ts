@@ -27,7 +27,7 @@ import type { CertificateStatus, ValidatePort } from './port.ts';
 
 /** The sources of revocation status. */
 export interface StatusPorts {
-  readonly authorities: Pick<KnownCas, 'getStatus' | 'pool'>;
+  readonly knownCas: Pick<KnownCas, 'getStatus' | 'pool'>;
   readonly local: LocalCrls;
   /** CRLs fetched from distribution points. */
   readonly crls: CrlCache;
@@ -63,17 +63,17 @@ function signerCrlUrls(ports: StatusPorts, request: StatusQuery, crl: Crl): read
 }
 
 function findSignerPath(
-  { authorities, nowMs }: StatusPorts,
+  { knownCas, nowMs }: StatusPorts,
   { anchor, otherCertificates }: StatusQuery,
   crl: Crl,
 ): CertificatePath | null {
   const candidates = [
-    ...authorities.pool.findBySubject(crl.issuer.key),
+    ...knownCas.pool.findBySubject(crl.issuer.key),
     ...otherCertificates.filter((item) => item.subject.key === crl.issuer.key),
   ];
   const signer = candidates.slice(0, SIGNERS_MAX).find((item) => crl.isSignedBy(item));
   if (!signer) return null;
-  const intermediates = new CertificatePool([...otherCertificates, ...authorities.pool.all()]);
+  const intermediates = new CertificatePool([...otherCertificates, ...knownCas.pool.all()]);
   const request = { usage: null, atMs: nowMs(), anchors: new CertificatePool([anchor]), intermediates };
   const found = findPath(signer, request);
   return found.ok ? found.path : null;
@@ -84,13 +84,13 @@ function findSignerPath(
  * for its own signer.
  */
 function isSignerUnrevoked(
-  { authorities, crls, local, nowMs }: StatusPorts,
+  { knownCas, crls, local, nowMs }: StatusPorts,
   path: CertificatePath,
   url: string,
 ): boolean {
   return path.slice(0, -1).every((certificate, index) => {
     const issuer = path[index + 1] as X509Certificate;
-    const internalStatus = authorities.getStatus(certificate, issuer, nowMs());
+    const internalStatus = knownCas.getStatus(certificate, issuer, nowMs());
     if (internalStatus) return internalStatus.kind === 'good';
     const urls = certificate.extensions.crlUrls.filter((item) => item !== url);
     const found = [...crls.getCached(urls).map(({ crl }) => crl), ...local.findByIssuer(issuer.subject.key)];
@@ -114,7 +114,7 @@ export async function checkCertificateStatus(
   timeoutMs: number,
 ): Promise<CertificateStatus> {
   const { certificate, issuer } = request;
-  const internalStatus = ports.authorities.getStatus(certificate, issuer, ports.nowMs());
+  const internalStatus = ports.knownCas.getStatus(certificate, issuer, ports.nowMs());
   if (internalStatus) return internalStatus;
   const local = checkLocalCrls(ports, request);
   if (local.kind !== 'unknown') return local;
@@ -123,7 +123,7 @@ export async function checkCertificateStatus(
   if (urls.length + ocspUrls.length === 0) {
     const reason = 'the certificate has no CRL or OCSP URL';
     const hasCrl = ports.local.findByIssuer(issuer.subject.key).length > 0;
-    return { kind: 'unknown', why: reason, noSource: true, ...(!hasCrl && { forAllOfIssuer: true }) };
+    return { kind: 'unknown', why: reason, noSource: true, ...(!hasCrl && { isIssuerWide: true }) };
   }
   let cached = checkCachedCrls(ports, request, urls);
   if (cached.kind === 'revoked' && cached.reason === 'certificateHold') {

@@ -18,7 +18,7 @@ import { readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { checkCrlStatus, toVerifiedCrl, type VerifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { type CertificateId, createCertificateId } from '#node/formats/crypto/x509/ocsp-request.ts';
 import { latestCrl } from '#node/pki/ca/own-ca.ts';
-import { AuthoritiesProjection } from '#projections/authorities.ts';
+import { CaProjection } from '#projections/authorities.ts';
 import { type RecordedEvent, streamId } from '#projections/recorded-event.ts';
 import type { CertificateStatus } from './port.ts';
 
@@ -29,7 +29,7 @@ interface OwnCaState {
 }
 
 export class KnownCas {
-  readonly #authorities = new AuthoritiesProjection();
+  readonly #cas = new CaProjection();
   /** Third-party CA certificates by fingerprint. */
   readonly #thirdParty = new Map<string, Certificate>();
   #ownCas: ReadonlyMap<string, OwnCaState> | null = null;
@@ -39,9 +39,9 @@ export class KnownCas {
 
   /** Returns true if the event changed anything. */
   apply(event: RecordedEvent): boolean {
-    const before = this.#authorities.revision;
-    this.#authorities.apply(event);
-    const isChanged = this.#authorities.revision !== before || this.#applyToThirdParty(event);
+    const before = this.#cas.revision;
+    this.#cas.apply(event);
+    const isChanged = this.#cas.revision !== before || this.#applyToThirdParty(event);
     if (isChanged) {
       this.#ownCas = this.#pool = null;
       this.#byOcspId.clear();
@@ -80,8 +80,8 @@ export class KnownCas {
     if (this.#pool) return this.#pool;
     const pool = new CertificatePool();
     const add = (der: string): void => pool.add(readCertificate(fromBase64Url(der)));
-    for (const { facts } of this.#authorities.anchors()) add(facts.der);
-    for (const { facts } of this.#authorities.authorities()) add(facts.der);
+    for (const { facts } of this.#cas.anchors()) add(facts.der);
+    for (const { facts } of this.#cas.listActive()) add(facts.der);
     for (const item of this.#thirdParty.values()) {
       if (item.status === 'known' && item.trust !== 'distrusted') add(item.facts.der);
     }
@@ -110,7 +110,7 @@ export class KnownCas {
 
   #readOwnCas(): ReadonlyMap<string, OwnCaState> {
     const own = new Map<string, OwnCaState>();
-    for (const ca of this.#authorities.authorities()) {
+    for (const ca of this.#cas.listActive()) {
       const certificate = readCertificate(fromBase64Url(ca.facts.der));
       const octets = latestCrl(ca);
       const crl = octets && toVerifiedCrl(readCrl(octets), certificate);

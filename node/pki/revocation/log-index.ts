@@ -66,7 +66,7 @@ export interface SavedLogIndex {
 }
 
 export class LogIndex {
-  readonly authorities = new KnownCas();
+  readonly knownCas = new KnownCas();
   readonly certificates = new SerialIndex();
   position = 0n;
   /** Kept as raw events, so that every later version can read the snapshot. */
@@ -79,7 +79,7 @@ export class LogIndex {
       const { serial } = parseCanonicalJson(event.payload) as CertificateDetails;
       this.certificates.add(serial, event.position);
     }
-    if (!this.authorities.apply(event)) return false;
+    if (!this.knownCas.apply(event)) return false;
     const { position, stream, version, kind, schema, atMs, actor, reason } = event;
     // Each CRL supersedes the previous one.
     const isRetained = (earlier: RecordedEvent): boolean =>
@@ -96,7 +96,7 @@ export class LogIndex {
   }
 
   restore({ position, events, certificates }: SavedLogIndex): void {
-    for (const event of events) this.authorities.apply(event);
+    for (const event of events) this.knownCas.apply(event);
     this.#events = [...events];
     this.certificates.restore(certificates);
     this.position = position;

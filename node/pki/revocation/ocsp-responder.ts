@@ -13,10 +13,10 @@ import {
   readCertificate,
   type X509Certificate,
 } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { readOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
 import type { OcspCertStatus } from '#node/formats/crypto/x509/ocsp-response.ts';
-import { writeOcspRefusal, writeOcspResponse } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
+import { writeOcspErrorResponse, writeOcspResponse } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -30,7 +30,7 @@ const RESPONSE_VALIDITY_MS = HOUR_MS;
 
 export interface ResponderPorts {
   readonly ledger: Pick<LedgerPort, 'read' | 'readStream'>;
-  readonly index: Pick<LogIndex, 'authorities' | 'certificates'>;
+  readonly index: Pick<LogIndex, 'knownCas' | 'certificates'>;
   readonly identity: Pick<ResponderIdentity, 'getSigner'>;
   readonly status: StatusPorts;
 }
@@ -41,8 +41,8 @@ export interface OcspReply {
   readonly untilMs: number | null;
 }
 
-const refused = (refusal: Parameters<typeof writeOcspRefusal>[0]): OcspReply => ({
-  response: writeOcspRefusal(refusal),
+const refused = (refusal: Parameters<typeof writeOcspErrorResponse>[0]): OcspReply => ({
+  response: writeOcspErrorResponse(refusal),
   untilMs: null,
 });
 
@@ -54,7 +54,7 @@ export async function handleOcspRequest(
 ): Promise<OcspReply> {
   const query = tryParse(() => readOcspRequest(request));
   if (query instanceof X509Error) return refused('malformed-request');
-  const issuers = query.ids.map((id) => ports.index.authorities.findIssuer(id));
+  const issuers = query.ids.map((id) => ports.index.knownCas.findIssuer(id));
   const [first] = issuers;
   if (!first || issuers.some((item) => !item || (client === 'external' && !item.isOwn))) {
     return refused('unauthorized'); // RFC 5019 §2.2.3: we are not authoritative.
@@ -116,7 +116,7 @@ async function findRecordedCertificate(
     if (state.status === 'absent' || state.facts.serial !== serial) continue;
     if (state.facts.der === '') {
       const isOurs =
-        state.origin === 'own-ca' && state.facts.issuer === toCertificateFacts(issuer, null).subject;
+        state.origin === 'own-ca' && state.facts.issuer === toCertificateDetails(issuer, null).subject;
       if (isOurs) return { certificate: null, state };
       continue;
     }
@@ -129,5 +129,5 @@ async function findRecordedCertificate(
 
 /** The call with which `publish` relays an OCSP request from the Internet. */
 export interface OcspPort {
-  answer(params: { request: Uint8Array }): OcspReply;
+  respond(params: { request: Uint8Array }): OcspReply;
 }

@@ -23,7 +23,7 @@ export type CertificateStatus =
       /** The certificate names no CRL or responder, and no known CRL covers it. */
       readonly noSource: boolean;
       /** The same result applies to every certificate of this issuer that names no CRL or responder. */
-      readonly forAllOfIssuer?: true;
+      readonly isIssuerWide?: true;
     };
 
 export interface PathQuery {

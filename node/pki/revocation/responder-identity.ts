@@ -18,10 +18,10 @@ export interface ResponderIdentity {
   stop(): void;
 }
 
-/** `authorities` supplies the issuers of the responder certificates. */
+/** `knownCas` supplies the issuers of the responder certificates. */
 export function createResponderIdentity(
   folder: string,
-  authorities: { readonly pool: CertificatePool },
+  knownCas: { readonly pool: CertificatePool },
   log: Log,
 ): ResponderIdentity {
   let signers: readonly OcspSigner[] = [];
@@ -33,9 +33,7 @@ export function createResponderIdentity(
       const privateKey = createPrivateKey(key);
       signers = parsePemCertificates(cert).map((der) => {
         const certificate = readCertificate(der);
-        const issuers = authorities.pool
-          .findIssuers(certificate)
-          .filter((item) => certificate.isSignedBy(item));
+        const issuers = knownCas.pool.findIssuers(certificate).filter((item) => certificate.isSignedBy(item));
         return { key: privateKey, certificate, chain: issuers.filter(({ isSelfIssued }) => !isSelfIssued) };
       });
       firstCertificate.resolve();

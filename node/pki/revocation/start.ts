@@ -8,7 +8,7 @@ import { EventEmitter, once } from 'node:events';
 import { CLOCK_TOLERANCE_MS } from '#domain/cluster/clock-drift.ts';
 import { watchClock } from '#node/platform/clock/clock-watch.ts';
 import { createFetchClient } from '#node/platform/fetch/client.ts';
-import { type FaultListener, startIpcServer } from '#node/platform/ipc/server.ts';
+import { type ErrorListener, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
@@ -39,7 +39,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     process.exit(1); // The supervisor restarts it.
   });
   const { index } = followed;
-  const { authorities } = index;
+  const { knownCas } = index;
   const clock = watchClock(layout, log);
   // While the clock is unreliable, a CRL or OCSP response must be valid at the latest plausible current time.
   const latestMs = (): number => nowMs() + (clock.uncertainty()?.laterMs ?? 0);
@@ -49,17 +49,17 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       responders: createOcspClient(fetch, latestMs, store),
     };
     const local = createLocalCrls(settings.validate.listsFolder ?? null, log, latestMs);
-    const status = { authorities, local, ...sources, nowMs: latestMs };
+    const status = { knownCas, local, ...sources, nowMs: latestMs };
     return { status, port: createValidateService(status, createIssuerCache(fetch, latestMs)) };
   });
   const port: ValidatePort = {
     getPathStatuses: (request) => getServices().port.getPathStatuses(request),
     fetchIssuerCertificates: (request) => getServices().port.fetchIssuerCertificates(request),
   };
-  const identity = shutdown.add(createResponderIdentity(layout.ocspResponder, authorities, log));
+  const identity = shutdown.add(createResponderIdentity(layout.ocspResponder, knownCas, log));
   const getResponderPorts = () => ({ ledger, index, identity, status: { ...getServices().status, nowMs } });
 
-  const onFault: FaultListener = (error, method) =>
+  const onError: ErrorListener = (error, method) =>
     log.error({ method, error: (error as Error).message }, 'validate fault');
   const server = await startIpcServer<ValidatePort, ValidateStreams>(layout.validateSocket, {
     calls: port,
@@ -73,11 +73,11 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
         }
       },
     },
-    onFault,
+    onError,
   });
   const publicServer = await startIpcServer<OcspPort>(layout.ocspSocket, {
-    calls: { answer: ({ request }) => handleOcspRequest(getResponderPorts(), request, 'external') },
-    onFault,
+    calls: { respond: ({ request }) => handleOcspRequest(getResponderPorts(), request, 'external') },
+    onError,
   });
   shutdown.add(() => Promise.all([server.close(), publicServer.close()]));
   const { ocsp } = settings.validate;

@@ -23,12 +23,12 @@ import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import { type CertificateStatus, ISSUER_UNAVAILABLE } from '#node/pki/revocation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { certificateAsSeenBy } from '#projections/upload-trust.ts';
+import { resolveCertificateForOrganisation } from '#projections/upload-trust.ts';
 import { buildIssuerChain, fetchMissingIssuers } from './missing-issuers.ts';
 import { createNoStatusCache } from './no-status-cache.ts';
 import { findOtherEncodings } from './other-encodings.ts';
 import { evaluatePaths, isRevokedAsOf, noPathVerdict, type PathVerdict } from './path-verdict.ts';
-import { type CertificateValidator, LookupFailed } from './port.ts';
+import { type CertificateValidator, LookupFailedError } from './port.ts';
 import { createPublicTrust, type PublicTrust } from './public-trust.ts';
 
 const VERDICT_TTL_MS = 5 * MINUTE_MS; // A revocation takes effect within five minutes of `validate` learning of it.
@@ -62,7 +62,7 @@ export function createCertificateValidator(
   validate: Omit<ValidateClient, 'close'>,
   nowMs: () => number,
   /** Called for a signer whose chain ends at an untrusted CA. */
-  onUntrusted: (signer: X509Certificate, authority: X509Certificate) => void = () => {},
+  onUntrusted: (signer: X509Certificate, ca: X509Certificate) => void = () => {},
 ): CertificateValidator {
   let revision = '';
   let anchors = new CertificatePool();
@@ -70,15 +70,15 @@ export function createCertificateValidator(
   let timeStampAnchors = anchors; // The private anchors, and the CAs trusted only for time stamps.
   let publicRoots: PublicTrust | undefined;
   /** Keyed by fingerprint, so that each is parsed only once. A company with many partners has thousands. */
-  let partnerAuthorities = new Map<string, X509Certificate>();
-  let authorities = new CertificatePool();
-  let rejectedAuthorities = authorities;
+  let partnerCas = new Map<string, X509Certificate>();
+  let caPool = new CertificatePool();
+  let rejectedCas = caPool;
   const noStatusCache = createNoStatusCache(nowMs);
   const verdicts = new Map<string, ValidationResult & { readonly untilMs: number }>();
   const currentRevision = (): string =>
     [
-      models.authorities.revision,
-      models.certificates.authoritiesRevision,
+      models.cas.revision,
+      models.certificates.caRevision,
       models.timeStamps.version,
       models.publicRoots.store.version,
       validate.revision,
@@ -92,21 +92,19 @@ export function createCertificateValidator(
     noStatusCache.clear();
     const readDer = (der: string): X509Certificate => readCertificate(fromBase64Url(der));
     const read = ({ facts }: { facts: { der: string } }): X509Certificate => readDer(facts.der);
-    const ownAuthorities = [...models.authorities.authorities()].map(read);
-    const roots = ownAuthorities.filter(({ isSelfIssued }) => isSelfIssued);
-    privateAnchors = new CertificatePool([...[...models.authorities.anchors()].map(read), ...roots]);
+    const ownCas = [...models.cas.listActive()].map(read);
+    const roots = ownCas.filter(({ isSelfIssued }) => isSelfIssued);
+    privateAnchors = new CertificatePool([...[...models.cas.anchors()].map(read), ...roots]);
     publicRoots = createPublicTrust(models);
     anchors = new CertificatePool([...privateAnchors.all(), ...publicRoots.anchors]);
     const timeStampCas = models.timeStamps.servers.flatMap(({ trusted }) => trusted.map(readDer));
     timeStampAnchors = new CertificatePool([...privateAnchors.all(), ...timeStampCas]);
-    const accepted = models.certificates.authorities().filter((item) => !isDistrustedOrRevoked(item));
-    rejectedAuthorities = new CertificatePool(
-      models.certificates.authorities().filter(isDistrustedOrRevoked).map(read),
-    );
-    const previous = partnerAuthorities;
+    const accepted = models.certificates.listCas().filter((item) => !isDistrustedOrRevoked(item));
+    rejectedCas = new CertificatePool(models.certificates.listCas().filter(isDistrustedOrRevoked).map(read));
+    const previous = partnerCas;
     const readCached = (item: KnownCertificate) => previous.get(item.facts.sha256) ?? read(item);
-    partnerAuthorities = new Map(accepted.map((item) => [item.facts.sha256, readCached(item)]));
-    authorities = new CertificatePool([...ownAuthorities, ...partnerAuthorities.values()]);
+    partnerCas = new Map(accepted.map((item) => [item.facts.sha256, readCached(item)]));
+    caPool = new CertificatePool([...ownCas, ...partnerCas.values()]);
   }
 
   const findRecord = (certificate: X509Certificate): KnownCertificate | null =>
@@ -117,7 +115,7 @@ export function createCertificateValidator(
   function buildIntermediatePool(others: readonly X509Certificate[]): CertificatePool {
     // A message cannot reintroduce a CA that an operator has distrusted or revoked.
     const accepted = others.filter((item) => !isDistrustedOrRevoked(findRecord(item)));
-    return accepted.length === 0 ? authorities : new CertificatePool([...authorities.all(), ...accepted]);
+    return accepted.length === 0 ? caPool : new CertificatePool([...caPool.all(), ...accepted]);
   }
 
   /** Rejects with `unavailable` if the `validate` process is down. `isExplicitlyTrusted` skips the path check. */
@@ -129,7 +127,7 @@ export function createCertificateValidator(
     const revisionBefore = revision;
     const record = findRecord(request.leaf);
     const result = getRecordedVerdict(
-      record && certificateAsSeenBy(models, record, null),
+      record && resolveCertificateForOrganisation(models, record, null),
       request.provenAtMs,
     );
     let recorded = result;
@@ -225,7 +223,7 @@ export function createCertificateValidator(
   }
 
   const hasRejectedIssuer = (certificate: X509Certificate): boolean =>
-    rejectedAuthorities.findIssuers(certificate).some((issuer) => certificate.isSignedBy(issuer));
+    rejectedCas.findIssuers(certificate).some((issuer) => certificate.isSignedBy(issuer));
 
   async function validateTrusted(query: ValidationRequest): Promise<ValidationResult> {
     const { leaf, otherCertificates, usage, atMs, provenAtMs } = query;
@@ -272,12 +270,12 @@ export function createCertificateValidator(
       if (certificate.isPinned && unknownChain) return (await evaluate(request, true)).problem === null;
       // Nobody has vouched for a changed key, so mail does not wait for its CA.
       if (unknownChain && certificate.origin === 'changed-key') return false;
-      if (issuerProblem) throw new LookupFailed('key-lookup-failed', issuerProblem);
+      if (issuerProblem) throw new LookupFailedError('key-lookup-failed', issuerProblem);
       if (problem === 'revocation-unknown') {
         const reasons = statuses.flatMap((status) =>
           status.kind === 'unknown' && !status.noSource ? [status.why] : [],
         );
-        throw new LookupFailed(problem, [...new Set(reasons)].join('; '));
+        throw new LookupFailedError(problem, [...new Set(reasons)].join('; '));
       }
       return problem === null;
     },
@@ -312,14 +310,14 @@ export function createCertificateValidator(
       const result = findPath(leaf, { usage, atMs: nowMs(), anchors, intermediates, checkPath });
       return result.ok ? result.path : null;
     },
-    async validateSigner({ certificate, extraCertificates, atMs, isTimeProven, purpose }) {
+    async validateSigner({ certificate, extraCertificates, atMs, hasTrustedTimeStamp, purpose }) {
       const leaf = readCertificateCached(certificate);
       const request: ValidationRequest = {
         leaf,
         otherCertificates: extraCertificates.flatMap(parseIfReadable),
         usage: purpose ?? 'sign',
         atMs,
-        provenAtMs: isTimeProven ? atMs : null,
+        provenAtMs: hasTrustedTimeStamp ? atMs : null,
       };
       const result = await evaluate(request).catch(unknownIfUnavailable);
       const { problem, isRevocationUnchecked, issuerProblem } = result;
@@ -444,12 +442,12 @@ function findTrustBasis(models: ReadModels, leaf: X509Certificate, domain: strin
   if (assigned.includes(leaf.sha256)) return 'operator';
   const hasPrivateKey = certificates.get(leaf.sha256)?.facts.keyId != null;
   if (hasPrivateKey && users.findDomain(`@${domain}`) !== null) return null;
-  const authorities = assigned.flatMap((sha256) => {
+  const cas = assigned.flatMap((sha256) => {
     const record = certificates.get(sha256);
     if (!record?.facts.usages.includes('ca') || record.status !== 'known' || record.trust === 'distrusted')
       return [];
     if (isDistrustedRoot(models.publicRoots.store, record.facts.publicKeySha256)) return [];
     return [readCertificateCached(fromBase64Url(record.facts.der))];
   });
-  return authorities.length > 0 ? authorities : undefined;
+  return cas.length > 0 ? cas : undefined;
 }

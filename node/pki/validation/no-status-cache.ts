@@ -35,7 +35,7 @@ export function createNoStatusCache(nowMs: () => number): NoStatusCache {
       const statuses = await query(path);
       for (const [i, { issuer }] of issued.entries()) {
         const status = statuses[i];
-        if (status?.kind === 'unknown' && status.forAllOfIssuer)
+        if (status?.kind === 'unknown' && status.isIssuerWide)
           cache.set(issuer.sha256, { status, untilMs: nowMs() + CACHE_TTL_MS });
       }
       return statuses;

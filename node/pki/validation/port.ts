@@ -12,7 +12,7 @@ export interface SignerQuery {
   readonly extraCertificates: readonly Uint8Array[];
   readonly atMs: number;
   /** A time stamp proves that the signature existed at `atMs`, so later revocations do not affect it. */
-  readonly isTimeProven?: true;
+  readonly hasTrustedTimeStamp?: true;
   /** Absent for a message signature. */
   readonly purpose?: 'time-stamp';
 }
@@ -35,7 +35,7 @@ export type EncryptionCandidate = KnownCertificate & { readonly isPinned?: boole
 export interface CertificateValidator {
   /** Changes whenever earlier verdicts may be stale. */
   readonly revision: string;
-  /** Rejects with `LookupFailed` when its CA cannot be reached, and with `unavailable` when `validate` is down. */
+  /** Rejects with `LookupFailedError` when its CA cannot be reached, and with `unavailable` when `validate` is down. */
   canEncrypt(certificate: EncryptionCandidate, atMs?: number): Promise<boolean>;
   /** Ignores the path if the certificate is explicitly trusted. An unknown status counts as not revoked. */
   isRevoked(certificate: KnownCertificate): Promise<boolean>;
@@ -65,7 +65,7 @@ export interface EncryptionPath {
 }
 
 /** A certificate cannot be validated while its CA's servers are unavailable. */
-export class LookupFailed extends Error {
+export class LookupFailedError extends Error {
   /** `why` is the reason, as text. */
   readonly lookup: FailedLookup;
   constructor(failure: FailedLookup['failure'], reason: string) {

@@ -14,7 +14,7 @@ interface Models extends Pick<ReadModels, 'certificates'> {
 /** The CA keys that an operator has distrusted, in the root store or as a certificate. */
 export function distrustedKeys({ publicRoots, certificates }: Models): ReadonlySet<string> {
   const rejected = certificates
-    .authorities()
+    .listCas()
     .filter(({ trust, status }) => trust === 'distrusted' || status === 'revoked');
   return new Set([
     ...publicRoots.store.distrustedKeys,

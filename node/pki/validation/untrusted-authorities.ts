@@ -3,7 +3,7 @@
  * here confers no trust.
  *
  * Outsiders control this data, so it is a small local file rather than part of the log. It has one entry per CA, at
- * most AUTHORITIES_MAX, and unused entries are dropped.
+ * most SEEN_CAS_MAX, and unused entries are dropped.
  */
 
 import { mkdirSync, readFileSync } from 'node:fs';
@@ -18,7 +18,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 
-export const AUTHORITIES_MAX = 50; // More than anyone reviews. Each takes a few KB with its certificate.
+export const SEEN_CAS_MAX = 50; // More than anyone reviews. Each takes a few KB with its certificate.
 const CERTIFICATE_BYTES_MAX = 4096; // Public CAs' certificates are under 2 KB.
 const ADDRESSES_MAX = 5; // Only examples; the messages are counted separately.
 const ADDRESS_CHARS_MAX = 320;
@@ -26,7 +26,7 @@ const UNUSED_TTL_MS = 90 * DAY_MS; // Keeps a sender who writes once a quarter.
 const SIGNERS_MAX = 2_000; // The signers whose CA is remembered between messages.
 const WRITE_DELAY_MS = 500; // Batches the writes for many messages.
 
-export const seenAuthoritySchema = z.object({
+export const seenCaSchema = z.object({
   /** The fingerprint of the CA's certificate. */
   sha256: z.string(),
   der: z.string(),
@@ -37,13 +37,13 @@ export const seenAuthoritySchema = z.object({
   firstAtMs: z.number(),
   lastAtMs: z.number(),
 });
-export type SeenAuthority = z.infer<typeof seenAuthoritySchema>;
+export type SeenCa = z.infer<typeof seenCaSchema>;
 
-const fileSchema = z.object({ v: z.literal(1), authorities: z.array(seenAuthoritySchema) });
+const fileSchema = z.object({ v: z.literal(1), authorities: z.array(seenCaSchema) });
 
 export interface UntrustedCaTracker {
   /** Called by the validator with a signer's certificate and the untrusted top of its chain. */
-  recordUntrusted(signer: X509Certificate, authority: X509Certificate): void;
+  recordUntrusted(signer: X509Certificate, ca: X509Certificate): void;
   /** Called when a message has passed through the pipeline. */
   recordMessage(verdict: Verdict): void;
   /** Removes erased addresses from the examples, and the CAs that are no longer used. */
@@ -52,7 +52,7 @@ export interface UntrustedCaTracker {
 }
 
 export function trackUntrustedCas(layout: Pick<Layout, 'seenCas'>, nowMs: () => number): UntrustedCaTracker {
-  const seen = new Map(readSeenAuthorities(layout).map((entry) => [entry.sha256, entry]));
+  const seen = new Map(readSeenCas(layout).map((entry) => [entry.sha256, entry]));
   const caBySigner = new Map<string, X509Certificate>();
   let writeTimer: NodeJS.Timeout | null = null;
 
@@ -68,20 +68,20 @@ export function trackUntrustedCas(layout: Pick<Layout, 'seenCas'>, nowMs: () => 
   }
 
   return {
-    recordUntrusted(signer, authority) {
-      if (authority === signer || !isCa(authority) || authority.der.length > CERTIFICATE_BYTES_MAX) return;
+    recordUntrusted(signer, ca) {
+      if (ca === signer || !isCa(ca) || ca.der.length > CERTIFICATE_BYTES_MAX) return;
       if (caBySigner.size >= SIGNERS_MAX) caBySigner.clear();
-      caBySigner.set(signer.sha256, authority);
+      caBySigner.set(signer.sha256, ca);
     },
     recordMessage({ problem, signer }) {
       const hasNoPath = problem === 'not-trusted' || problem === 'issuer-unavailable';
-      const authority = hasNoPath && signer ? caBySigner.get(signer.fingerprint) : undefined;
-      if (!authority || !signer) return;
+      const ca = hasNoPath && signer ? caBySigner.get(signer.fingerprint) : undefined;
+      if (!ca || !signer) return;
       const atMs = nowMs();
-      seen.set(authority.sha256, recordUse(seen.get(authority.sha256), authority, signer.addresses[0], atMs));
+      seen.set(ca.sha256, recordUse(seen.get(ca.sha256), ca, signer.addresses[0], atMs));
       for (const { sha256, lastAtMs } of seen.values())
         if (lastAtMs < atMs - UNUSED_TTL_MS) seen.delete(sha256);
-      if (seen.size > AUTHORITIES_MAX) seen.delete(findLeastUsed([...seen.values()], authority.sha256));
+      if (seen.size > SEEN_CAS_MAX) seen.delete(findLeastUsed([...seen.values()], ca.sha256));
       writeTimer ??= setTimeout(write, WRITE_DELAY_MS);
     },
     prune(isErased) {
@@ -104,11 +104,11 @@ export function trackUntrustedCas(layout: Pick<Layout, 'seenCas'>, nowMs: () => 
 }
 
 function recordUse(
-  previous: SeenAuthority | undefined,
+  previous: SeenCa | undefined,
   { sha256, der }: X509Certificate,
   address: string | undefined,
   atMs: number,
-): SeenAuthority {
+): SeenCa {
   const others = (previous?.addresses ?? []).filter((other) => other !== address);
   const latest = address === undefined ? [] : [address.slice(0, ADDRESS_CHARS_MAX)];
   return {
@@ -122,14 +122,14 @@ function recordUse(
 }
 
 /** A sender who creates a CA per message evicts their own entries, not those that partners use regularly. */
-function findLeastUsed(authorities: readonly SeenAuthority[], newest: string): string {
-  const others = authorities.filter(({ sha256 }) => sha256 !== newest);
+function findLeastUsed(cas: readonly SeenCa[], newest: string): string {
+  const others = cas.filter(({ sha256 }) => sha256 !== newest);
   const [leastUsed] = others.sort((a, b) => a.mails - b.mails || a.lastAtMs - b.lastAtMs);
   return leastUsed?.sha256 ?? newest;
 }
 
 /** Returns an empty list if the file is missing or unreadable. */
-export function readSeenAuthorities({ seenCas }: Pick<Layout, 'seenCas'>): SeenAuthority[] {
+export function readSeenCas({ seenCas }: Pick<Layout, 'seenCas'>): SeenCa[] {
   try {
     return fileSchema.parse(JSON.parse(readFileSync(seenCas, 'utf8'))).authorities;
   } catch {

@@ -77,18 +77,18 @@ export function verifyAssertion(
   const assertion = assertionSchema.safeParse(parseJsonOrNull(json));
   if (!assertion.success) return null;
   const { id, client, signature } = assertion.data;
-  const data = Buffer.from(assertion.data.data, 'base64url');
+  const authenticatorData = Buffer.from(assertion.data.data, 'base64url');
   const passkey = passkeys.find((candidate) => candidate.id === id);
   const key = parsePublicKey(passkey?.publicKey ?? '');
   if (
     !passkey ||
     !key ||
     !matchesClientData(client, 'webauthn.get', challenge, relyingParty) ||
-    !matchesAuthenticatorData(data, relyingParty)
+    !matchesAuthenticatorData(authenticatorData, relyingParty)
   ) {
     return null;
   }
-  const signed = Buffer.concat([data, sha256(Buffer.from(client, 'base64url'))]);
+  const signed = Buffer.concat([authenticatorData, sha256(Buffer.from(client, 'base64url'))]);
   const algorithm = key.asymmetricKeyType === 'ed25519' ? null : 'sha256';
   return verify(algorithm, signed, key, Buffer.from(signature, 'base64url')) ? passkey : null;
 }
@@ -120,10 +120,10 @@ function matchesClientData(
   );
 }
 
-function matchesAuthenticatorData(data: Buffer, { rpId }: RelyingParty): boolean {
-  if (data.length < AUTHENTICATOR_DATA_BYTES_MIN) return false;
-  const isPresent = ((data[FLAGS_OFFSET] ?? 0) & USER_PRESENT) !== 0;
-  return isPresent && timingSafeEqual(data.subarray(0, FLAGS_OFFSET), sha256(rpId));
+function matchesAuthenticatorData(authenticatorData: Buffer, { rpId }: RelyingParty): boolean {
+  if (authenticatorData.length < AUTHENTICATOR_DATA_BYTES_MIN) return false;
+  const isPresent = ((authenticatorData[FLAGS_OFFSET] ?? 0) & USER_PRESENT) !== 0;
+  return isPresent && timingSafeEqual(authenticatorData.subarray(0, FLAGS_OFFSET), sha256(rpId));
 }
 
 function parsePublicKey(spki: string): KeyObject | null {

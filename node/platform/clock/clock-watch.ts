@@ -29,7 +29,7 @@ export interface ClockUncertainty {
   readonly laterMs: number;
 }
 
-export interface ClockWatch {
+export interface ClockMonitor {
   /** Null while the clock is trusted. */
   uncertainty(): ClockUncertainty | null;
   /** How much of the time since `sinceMs`, as read from any gateway's clock, may not really have passed. */
@@ -48,22 +48,22 @@ export const timeBounds = (atMs: number, { earlierMs, laterMs }: ClockUncertaint
   atMs + laterMs,
 ];
 
-export function watchClock({ clockComparison: path }: Layout, log: Log): ClockWatch {
+export function watchClock({ clockComparison: path }: Layout, log: Log): ClockMonitor {
   // A service unit from an earlier version does not allow the file.
   const isAllowed = process.permission?.has('fs.read', path) !== false;
   const parse = (text: string): Comparison => comparisonSchema.parse(JSON.parse(text));
   const getComparison = isAllowed ? watchPublishedFile(path, parse, log) : () => null;
-  const watch = createClockWatch(getComparison, Date.now, () => performance.now());
-  setInterval(watch.detectSteps, POLL_MS).unref(); // So that all processes notice a step at the same time.
-  return watch;
+  const monitor = createClockMonitor(getComparison, Date.now, () => performance.now());
+  setInterval(monitor.detectSteps, POLL_MS).unref(); // So that all processes notice a step at the same time.
+  return monitor;
 }
 
 /** A step is a change of the wall clock that the monotonic clock (`elapsedMs`) does not share. */
-export function createClockWatch(
+export function createClockMonitor(
   getComparison: () => Comparison | null,
   nowMs: () => number,
   elapsedMs: () => number,
-): ClockWatch & { detectSteps(): void } {
+): ClockMonitor & { detectSteps(): void } {
   const startedMs = elapsedMs();
   let originMs = nowMs() - startedMs;
   let steps: readonly { deltaMs: number; wallBeforeStepMs: number; monotonicMs: number }[] = [];

@@ -72,7 +72,7 @@ export const clusterSettings = z.strictObject({
   /** In a pair without a witness, the standby delivers the voter's messages once the voter has been silent this long. */
   takeoverAfterMs: editable(z.union([z.number().int().min(1000), z.literal('never')]).default('never'), {
     role: 'system',
-    harmless: true,
+    isApprovalExempt: true,
   }),
   /** How long after its last contact with a majority a gateway still creates keys and passwords and accepts sign-in codes. */
   offlineLimitMs: editable(z.union([z.number().int().min(1000), z.literal('off')]).default('off'), {

@@ -37,5 +37,5 @@ export const isShareable = (name: string): boolean => getSharing(name) !== 'neve
 export const isCommon = (name: string): boolean => getSharing(name) === 'common';
 
 /** Whether no value of it can redirect messages or passwords. */
-export const isHarmless = (name: string): boolean =>
-  DECLARED_ENTRIES.get(name)?.editPolicy?.harmless === true;
+export const isExemptFromApproval = (name: string): boolean =>
+  DECLARED_ENTRIES.get(name)?.editPolicy?.isApprovalExempt === true;

@@ -33,7 +33,7 @@ export interface EditPolicy {
    */
   readonly sharing?: 'common' | 'individual' | 'never';
   /** No value can redirect messages or passwords, so changing it needs no approval under content protection. */
-  readonly harmless?: true;
+  readonly isApprovalExempt?: true;
   readonly form?: SettingForm;
 }
 

@@ -81,9 +81,9 @@ function buildPaths(root: string) {
     /** Connection rules and limits. Written by `protect`, read by `receive`. */
     receiveConnectionRules: path('spool', 'receive-door.json'),
     /** Exists in a cluster, where those files can be out of date. Written by `protect`. */
-    receivePolicyUntil: path('spool', 'receive-policy-until'),
+    policyLeaseFile: path('spool', 'receive-policy-until'),
     /** Served by `protect`: tells `receive` when those files expire (node/mail/protect/receive-config/policy-lease.ts). */
-    policyUntilSocket: path('run', 'policy-until.sock'),
+    policyLeaseSocket: path('run', 'policy-until.sock'),
     /** Devices that may authenticate. Written by `protect`, read by `receive`. */
     receiveDevices: path('spool', 'receive-devices.json'),
     /** Cloud mail servers. Written by `protect`, read by `receive`. */
@@ -172,7 +172,7 @@ function buildPaths(root: string) {
     web: path('web'),
     /** Indexes and counts that `web` builds from the trace journals and their copies, and keeps longer. */
     traceIndex: path('web', 'trace-index'),
-    traceCopyIndexes: path('web', 'trace-copies'),
+    traceReplicaIndexes: path('web', 'trace-copies'),
     reportCounts: path('web', 'report-counts'),
     flowCounts: path('web', 'flow.json'),
     /** The erasures that have been applied to this gateway's files. */
@@ -200,7 +200,7 @@ function buildPaths(root: string) {
     /** A webmail server's mailboxes, settings and key. Only `webmail`. */
     webmail: path('webmail'),
     /** A built-in server's fingerprint and pairing secret. Written by `webmail`, read by `web` and the supervisor. */
-    webmailOffer: path('run', 'wm-offer', 'built-in.json'),
+    webmailPairingOffer: path('run', 'wm-offer', 'built-in.json'),
     /** One socket per webmail session. */
     webmailSessions: path('run', 'wm'),
     /** Messages being composed in webmail, one folder per session. */
@@ -223,7 +223,7 @@ function buildPaths(root: string) {
     /** The number of copies. Written by `peer`, read by `web`. */
     shadowCounts: path('shadow', 'counts.json'),
     /** Copies of other gateways' traces, one folder per gateway. Written by `peer`, read by `web`. */
-    traceCopies: path('trace-copies'),
+    traceReplicas: path('trace-copies'),
     /** Demo mode only: the sample recipient's keys, and their public parts for `protect`. Written by `mailbox`. */
     mailbox: path('mailbox'),
   };

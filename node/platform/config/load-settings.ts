@@ -49,9 +49,9 @@ function rejectUnshareable(
   fileValues: unknown,
 ): void {
   const file = listPaths(settingsSchema, settings).find(
-    ({ entry }) => valueAt(merged, entry) !== valueAt(fileValues, entry),
+    ({ keyPath }) => valueAt(merged, keyPath) !== valueAt(fileValues, keyPath),
   );
-  const entry = names.find((name) => !isShareable(name)) ?? file?.entry.join('.');
+  const entry = names.find((name) => !isShareable(name)) ?? file?.keyPath.join('.');
   if (entry !== undefined)
     throw new SettingsError(`shared setting ${entry}: only ${SETTINGS_FILE} can set this`);
 }
@@ -98,11 +98,11 @@ function parseSettings(
       (path) => valueAt(merged, path),
       (route) => hasStoredPassword(data, route),
       (path, problem) => {
-        ignored.push({ place: formatLocation(path), problem });
+        ignored.push({ location: formatLocation(path), problem });
       },
     );
     const warnings = yaml.warnings.map(({ line, key, message }) => ({
-      place: `${name}:${line}`,
+      location: `${name}:${line}`,
       problem: `${key}: ${message}`,
     }));
     return { ...resolveWebmailSection(settings), ignored, warnings };

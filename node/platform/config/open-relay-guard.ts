@@ -8,11 +8,11 @@ import { isLoopback } from './address-syntax.ts';
 import type { Settings } from './settings.ts';
 
 /** The environment variable with those addresses, separated by spaces. The container's entry point sets it. */
-export const NEVER_INSIDE_VARIABLE = 'SEALGATE_NEVER_INSIDE';
+export const UNTRUSTED_ADDRESSES_ENV = 'SEALGATE_NEVER_INSIDE';
 
 /** Returns the first listener that treats one of them as inside, with an error message, or null. */
 export function findOpenRelay({ receive }: Settings): { index: number; problem: string } | null {
-  const addresses = (process.env[NEVER_INSIDE_VARIABLE] ?? '').split(' ').filter((entry) => entry !== '');
+  const addresses = (process.env[UNTRUSTED_ADDRESSES_ENV] ?? '').split(' ').filter((entry) => entry !== '');
   for (const [index, { zone, address, peers }] of receive.listeners.entries()) {
     if (zone !== 'inside' || isLoopback(address)) continue;
     const trusted = peers.length === 0 ? addresses[0] : addresses.find(createPeerMatcher(peers));

@@ -39,7 +39,7 @@ export interface FileAccess {
 }
 
 /** For a process that may read nothing but the program, and needs no sockets. */
-export const programOnlyArguments = (): string[] => [
+export const sandboxNodeFlags = (): string[] => [
   '--permission',
   ...[...CODE_PATHS, ...PACKAGE_PATHS].map((path) => `--allow-fs-read=${path}`),
 ];
@@ -56,7 +56,7 @@ export function permissionArguments(settings: Settings, access: FileAccess): str
     ...writable,
   ];
   return [
-    ...programOnlyArguments(),
+    ...sandboxNodeFlags(),
     ...NETWORK_ARGUMENTS,
     ...readable.map((path) => `--allow-fs-read=${path}`),
     ...writable.map((path) => `--allow-fs-write=${path}`),

@@ -1,7 +1,7 @@
 /** `send` in `sealgate.yaml`: routes, retry schedules and delivery limits. */
 import { z } from 'zod';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
-import { routeName } from '#domain/policy/route-name.ts';
+import { routeNameSchema } from '#domain/policy/route-name.ts';
 import { parseHost } from './address-syntax.ts';
 import { editable } from './editable.ts';
 import { filePath, port, positive } from './setting-schemas.ts';
@@ -41,7 +41,7 @@ const sendTlsSettings = {
   /** How long a message that is bound to the `tls` method waits for an unreachable server before it takes the next method. */
   tlsFallbackAfterMs: editable(positive.default(HOUR_MS), {
     role: 'network',
-    harmless: true,
+    isApprovalExempt: true,
     form: { name: 'tlsMethod', unit: 'minutes', max: 7200 },
   }),
   /** Send the next method's email even to a server that fails the domain's DANE or MTA-STS policy. */
@@ -55,7 +55,7 @@ const sendTlsSettings = {
         organisation: z.string().min(1).max(200).optional(),
       })
       .optional(),
-    { role: 'network', harmless: true },
+    { role: 'network', isApprovalExempt: true },
   ),
 };
 
@@ -73,7 +73,7 @@ export const routeSettings = z.strictObject({
   /** Matches the recipient: a domain, `.example.org` for its subdomains, an address, a pattern with `*`, or `*` for all others. */
   domain: z.string().default(''),
   /** Instead of `domain`: the name by which a rule chooses this route. */
-  name: routeName.optional(),
+  name: routeNameSchema.optional(),
   /** With `name`: only this organisation's own rule set may choose the route. */
   organisation: z.string().min(1).optional(),
   /** A host name or address, `mx:example.net` for that domain's MX hosts, or `mx:*` for those of the recipient's domain. */
@@ -133,22 +133,22 @@ export const sendSettings = z
     providers: editable(z.array(provider).default([]), { role: 'network', form: { name: 'providers' } }),
     perDestinationMax: editable(positive.default(20), {
       role: 'network',
-      harmless: true,
+      isApprovalExempt: true,
       form: { name: 'delivery', max: 1000 },
     }),
     retryAfterMs: editable(delays.default([60_000, 300_000, 900_000, HOUR_MS]), {
       role: 'network',
-      harmless: true,
+      isApprovalExempt: true,
       form: { name: 'delivery', unit: 'minutes', max: 1440 },
     }),
     lifetimeMs: editable(positive.default(5 * DAY_MS), {
       role: 'network',
-      harmless: true,
+      isApprovalExempt: true,
       form: { name: 'delivery', unit: 'hours', max: 720 },
     }),
     delayNoticeAfterMs: editable(positive.default(4 * HOUR_MS), {
       role: 'network',
-      harmless: true,
+      isApprovalExempt: true,
       form: { name: 'delivery', unit: 'hours', min: 0.25, max: 720 },
     }),
     /** A PEM file of CAs for routes with `tls: verified`, in addition to the built-in ones. */
@@ -163,13 +163,13 @@ export const sendSettings = z
     /** Per address. */
     connectTimeoutMs: editable(positive.default(30_000), {
       role: 'network',
-      harmless: true,
+      isApprovalExempt: true,
       form: { name: 'delivery', unit: 'seconds', min: 5, max: 600 },
     }),
     /** Per reply. The other timeouts of RFC 5321 §4.5.3.2 are derived from it (node/mail/smtp-client/session.ts). */
     idleTimeoutMs: editable(positive.default(300_000), {
       role: 'network',
-      harmless: true,
+      isApprovalExempt: true,
       form: { name: 'delivery', unit: 'seconds', min: 30, max: 3600 },
     }),
   })

@@ -17,16 +17,16 @@ export function withAbsolutePaths<T>(folder: string, schema: z.ZodType<T>, value
 
 export interface NamedPath {
   /** `['send', 'routes', 0, 'passwordFile']` */
-  readonly entry: readonly (string | number)[];
+  readonly keyPath: readonly (string | number)[];
   readonly path: string;
 }
 
 /** Lists the files and folders that the settings refer to, excluding programs. */
 export function listPaths<T>(schema: z.ZodType<T>, value: T): NamedPath[] {
   const paths: NamedPath[] = [];
-  mapPaths(schema as unknown as Schema, value, [], (named, kind) => {
-    if (kind !== programPath) paths.push(named);
-    return named.path;
+  mapPaths(schema as unknown as Schema, value, [], (namedPath, kind) => {
+    if (kind !== programPath) paths.push(namedPath);
+    return namedPath.path;
   });
   return paths;
 }
@@ -35,22 +35,22 @@ export function listPaths<T>(schema: z.ZodType<T>, value: T): NamedPath[] {
 function mapPaths(
   schema: Schema | undefined,
   value: unknown,
-  entry: NamedPath['entry'],
-  transform: (named: NamedPath, kind: z.ZodString) => string,
+  keyPath: NamedPath['keyPath'],
+  transform: (namedPath: NamedPath, kind: z.ZodString) => string,
 ): unknown {
   if (!schema || value === undefined || value === '') return value; // An empty path means none.
   const kind = [filePath, portalFilePath, programPath].find((candidate: unknown) => candidate === schema);
-  if (kind) return transform({ entry, path: value as string }, kind);
+  if (kind) return transform({ keyPath, path: value as string }, kind);
   const { def } = schema._zod;
-  if ('innerType' in def) return mapPaths(def.innerType as Schema, value, entry, transform);
+  if ('innerType' in def) return mapPaths(def.innerType as Schema, value, keyPath, transform);
   if (def.type === 'array')
     return (value as unknown[]).map((item, index) =>
-      mapPaths(def.element as Schema, item, [...entry, index], transform),
+      mapPaths(def.element as Schema, item, [...keyPath, index], transform),
     );
   if (def.type !== 'object') return value;
   const parts = Object.entries(value as object).map(([key, part]) => [
     key,
-    mapPaths(def.shape[key] as Schema | undefined, part, [...entry, key], transform),
+    mapPaths(def.shape[key] as Schema | undefined, part, [...keyPath, key], transform),
   ]);
   return Object.fromEntries(parts);
 }

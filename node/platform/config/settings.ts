@@ -105,7 +105,7 @@ export const settingsSchema = z.strictObject({
   /** For the admin UI, reports and notices. See `resolveTimeZone`. */
   timeZone: editable(z.string().refine(isTimeZone, 'a time zone such as Europe/Berlin').optional(), {
     role: 'system',
-    harmless: true,
+    isApprovalExempt: true,
   }),
   data: filePath.default('data'),
   /** A secret shared by gateways that are not clustered, so that they can trust each other's status fields. */
@@ -145,28 +145,28 @@ export const settingsSchema = z.strictObject({
       tlsKey: filePath.optional(),
       sizeBytesMax: editable(positive.default(100 * 1024 * 1024), {
         role: 'network',
-        harmless: true,
+        isApprovalExempt: true,
         form: { name: 'receiving', unit: 'megabytes', min: 0.1, max: 2048 },
       }),
       recipientsMax: editable(positive.default(1000), {
         role: 'network',
-        harmless: true,
+        isApprovalExempt: true,
         form: { name: 'receiving', max: 100_000 },
       }),
       connectionsMax: editable(positive.default(500), {
         role: 'network',
-        harmless: true,
+        isApprovalExempt: true,
         form: { name: 'receiving', max: 100_000 },
       }),
       /** Per client address, so that no client can use all connections. A mail server opens a few dozen. */
       connectionsPerPeerMax: editable(positive.default(100), {
         role: 'network',
-        harmless: true,
+        isApprovalExempt: true,
         form: { name: 'receiving', max: 100_000 },
       }),
       idleTimeoutMs: editable(positive.default(300_000), {
         role: 'network',
-        harmless: true,
+        isApprovalExempt: true,
         form: { name: 'receiving', unit: 'seconds', min: 5, max: 3600 },
       }),
       /** The recipient of mail for `postmaster` at `hostname`. Defaults to the postmaster of the enclosing mail domain. */
@@ -174,36 +174,42 @@ export const settingsSchema = z.strictObject({
       /** A message that has passed this many servers is looping (RFC 5321 §6.3 recommends at least 100). */
       receivedLinesMax: editable(positive.default(100), {
         role: 'network',
-        harmless: true,
+        isApprovalExempt: true,
         form: { name: 'receiving', max: 1000 },
       }),
       /** With less free space than this, messages are deferred with 452. */
-      freeBytesMin: editable(nonNegative.default(64 * 1024 * 1024), { role: 'system', harmless: true }),
+      freeBytesMin: editable(nonNegative.default(64 * 1024 * 1024), {
+        role: 'system',
+        isApprovalExempt: true,
+      }),
     })
     .refine(bothOrNone, BOTH_OR_NONE)
     .prefault({}),
   protect: z
     .strictObject({
-      workers: editable(z.number().int().min(1).max(64).default(2), { role: 'system', harmless: true }),
-      mailTimeoutMs: editable(positive.default(120_000), { role: 'system', harmless: true }),
-      workerMemoryMb: editable(positive.default(256), { role: 'system', harmless: true }),
+      workers: editable(z.number().int().min(1).max(64).default(2), {
+        role: 'system',
+        isApprovalExempt: true,
+      }),
+      mailTimeoutMs: editable(positive.default(120_000), { role: 'system', isApprovalExempt: true }),
+      workerMemoryMb: editable(positive.default(256), { role: 'system', isApprovalExempt: true }),
       /** How long a message waits, from its arrival, for a key or revocation lookup that fails. */
       lookupWaitMs: editable(z.number().int().min(0).max(DAY_MS).default(1_800_000), { role: 'system' }),
       /** What happens after that if the rules would send it unencrypted for lack of a key. */
       onLookupFailure: editable(z.enum(['bounce', 'follow-rule']).default('bounce'), { role: 'system' }),
       /** Removes internal host names from the Received fields of outgoing mail. */
-      hideInternalHosts: editable(z.boolean().default(false), { role: 'network', harmless: true }),
+      hideInternalHosts: editable(z.boolean().default(false), { role: 'network', isApprovalExempt: true }),
       /** Users forward messages that arrived encrypted to this address, and get them back decrypted. */
       decryptAddress: editable(mailbox.optional(), { role: 'network' }),
       /** How long decisions are kept for replay and for testing draft rules. 0 disables the records. */
       decisionsKeptDays: editable(
         z.number().int().min(0).max(RETENTION_DAYS_MAX).default(RETENTION_DAYS_MAX),
-        { role: 'system', harmless: true },
+        { role: 'system', isApprovalExempt: true },
       ),
       /** How long message traces are kept. */
       tracesKeptDays: editable(z.number().int().min(1).max(RETENTION_DAYS_MAX).default(RETENTION_DAYS_MAX), {
         role: 'system',
-        harmless: true,
+        isApprovalExempt: true,
       }),
     })
     .prefault({}),
@@ -347,10 +353,10 @@ export const settingsSchema = z.strictObject({
        */
       shadow: editable(z.enum(['auto', 'require', 'prefer', 'off']).default('auto'), {
         role: 'system',
-        harmless: true,
+        isApprovalExempt: true,
       }),
       /** A gateway that is cut off from all others resumes delivering copied messages after this long. */
-      selfFenceGraceMs: editable(nonNegative.default(60_000), { role: 'system', harmless: true }),
+      selfFenceGraceMs: editable(nonNegative.default(60_000), { role: 'system', isApprovalExempt: true }),
     })
     .prefault({}),
   fetch: z
@@ -400,7 +406,7 @@ export const settingsSchema = z.strictObject({
 /** An entry in the file that has no effect. */
 export interface IgnoredSetting {
   /** The entry's location, such as `sealgate.yaml:12: send.routes.0.host`. */
-  readonly place: string;
+  readonly location: string;
   readonly problem: string;
 }
 

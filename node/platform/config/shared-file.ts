@@ -21,8 +21,8 @@ export type SharedFile = Omit<z.infer<typeof sharedFileSchema>, 'values'> & {
 };
 
 /** Empty if nothing is shared, and for a user of the CLI who may not enter the data folder. */
-export function readSharedFile(data: string): SharedFile {
-  const path = dataLayout(data).sharedSettings;
+export function readSharedFile(dataFolder: string): SharedFile {
+  const path = dataLayout(dataFolder).sharedSettings;
   if (process.permission?.has('fs.read', path) === false || !existsSync(path))
     return { revision: 0, values: [] };
   try {

@@ -36,7 +36,7 @@ const globalV6 = toBlockList([GLOBAL_V6]);
 const blockedV6 = toBlockList(BLOCKED_V6);
 
 /** True for a public unicast address, or one in the ranges that the administrator allows (for an internal CRL, say). */
-export function mayConnect(address: string, allowed: BlockList | null): boolean {
+export function isAllowedAddress(address: string, allowed: BlockList | null): boolean {
   const family = isIP(address);
   if (family === 0) return false;
   if (allowed?.check(address, family === 4 ? 'ipv4' : 'ipv6')) return true;
@@ -55,10 +55,10 @@ export class BlockedAddressError extends Error {}
 export type AddressFilter = (address: string) => boolean;
 
 export const assertPublicLiteral = (host: string, allowed: BlockList | null): void =>
-  assertAllowedLiteral(host, (address) => mayConnect(address, allowed));
+  assertAllowedLiteral(host, (address) => isAllowedAddress(address, allowed));
 
 export const guardedLookup = (allowed: BlockList | null): LookupFunction =>
-  filteredLookup((address) => mayConnect(address, allowed));
+  filteredLookup((address) => isAllowedAddress(address, allowed));
 
 /** For IP literals, which bypass the lookup function. */
 export function assertAllowedLiteral(host: string, isAllowed: AddressFilter): void {

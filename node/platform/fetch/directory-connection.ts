@@ -28,22 +28,22 @@ export async function withDirectory<T>(
   const getTlsOptions = () => buildTlsOptions(name, { exclusiveCas: trust, extraCas: [] });
   let socket: Socket | undefined;
   let failure: Error | undefined;
-  const watchSocket = <S extends Socket>(opened: S): S => {
-    socket = opened;
+  const watchSocket = <S extends Socket>(newSocket: S): S => {
+    socket = newSocket;
     if (idleTimeoutMs !== undefined) {
-      opened.setTimeout(idleTimeoutMs, () => {
+      newSocket.setTimeout(idleTimeoutMs, () => {
         failure = new IdleTimeoutError(idleTimeoutMs);
-        opened.destroy(failure);
+        newSocket.destroy(failure);
       });
     }
     let size = 0;
-    opened.on('data', (chunk: Buffer) => {
+    newSocket.on('data', (chunk: Buffer) => {
       size += chunk.length;
       if (size <= bytesMax) return;
       failure = new TooLargeError();
-      opened.destroy(failure);
+      newSocket.destroy(failure);
     });
-    return opened;
+    return newSocket;
   };
   const connectOnce = (open: () => Socket): Socket => {
     if (socket) throw new Error('the connection was lost');

@@ -14,8 +14,8 @@ import { describeLdapError } from './ldap-result.ts';
 import type {
   DirectoryChange,
   DirectoryChangeResult,
-  DirectoryChanges,
   DirectoryEntry,
+  DirectoryModifyRequest,
   DirectoryResult,
   DirectorySearch,
   FetchResult,
@@ -235,8 +235,8 @@ export function parseLdapUrl(
 }
 
 /** Adds and removes attribute values in LDAP entries, one entry at a time, leaving other values alone. Requires TLS. */
-export async function changeDirectory(
-  request: DirectoryChanges,
+export async function modifyDirectory(
+  request: DirectoryModifyRequest,
   allowed: BlockList | null,
 ): Promise<DirectoryChangeResult> {
   if (!request.startTls && !request.server.startsWith('ldaps:'))

@@ -26,7 +26,9 @@ const NO_RECORDS = new Set(['ENOTFOUND', 'ENODATA']);
 export function createDnsRecordLookup(
   server: ResolverAddress | null,
 ): (query: RecordsQuery) => Promise<RecordsResult> {
-  const cache = boundedCache<{ readonly result: Promise<RecordsResult>; untilMs: number }>(CACHE_ENTRIES_MAX);
+  const cache = boundedCache<{ readonly result: Promise<RecordsResult>; expiresAtMs: number }>(
+    CACHE_ENTRIES_MAX,
+  );
   let resolver: Promise<Resolver> | null = null;
   let consecutiveTimeouts = 0;
   let failFastUntilMs = 0;
@@ -57,12 +59,12 @@ export function createDnsRecordLookup(
   return (query) => {
     const key = `${query.type} ${query.name.toLowerCase()}`;
     const cached = cache.get(key);
-    if (cached && !query.fresh && performance.now() < cached.untilMs) return cached.result;
+    if (cached && !query.fresh && performance.now() < cached.expiresAtMs) return cached.result;
     const result = resolve(query);
-    const entry = { result, untilMs: performance.now() + CACHE_MS };
+    const entry = { result, expiresAtMs: performance.now() + CACHE_MS };
     cache.set(key, entry);
     void result.then(({ kind }) => {
-      if (kind !== 'ok' && kind !== 'none') entry.untilMs = performance.now() + FAILURE_CACHE_MS;
+      if (kind !== 'ok' && kind !== 'none') entry.expiresAtMs = performance.now() + FAILURE_CACHE_MS;
     });
     return result;
   };

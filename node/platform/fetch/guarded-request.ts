@@ -1,7 +1,7 @@
 /** The HTTP calls of the fetch port. Each sends one request and reads the body up to a limit. */
 import type { IncomingMessage } from 'node:http';
 import type { BlockList } from 'node:net';
-import { mayConnect } from './address-guard.ts';
+import { isAllowedAddress } from './address-guard.ts';
 import { type HttpSettings, sendHttp } from './http-client.ts';
 import type {
   ExchangeRequest,
@@ -81,7 +81,7 @@ function send<Result>(
     const request = { ...options, url: new URL(options.url), redirects, idleTimeoutMs, signal };
     const response = await sendHttp(request, {
       ...settings,
-      isAllowed: (address) => mayConnect(address, allowed),
+      isAllowed: (address) => isAllowedAddress(address, allowed),
     });
     return read(response).finally(() => response.destroy());
   });

@@ -94,7 +94,7 @@ export interface HttpSettings {
   readonly proxy?: ProxySettings | undefined;
   readonly tlsCaFile?: string | undefined;
   /** Resolves names before a proxy is used. Defaults to the system resolver. */
-  readonly names?: NameResolver;
+  readonly nameResolver?: NameResolver;
 }
 
 interface HttpRoute extends HttpSettings {
@@ -176,8 +176,8 @@ async function sendOnce(request: HttpRequest, route: HttpRoute): Promise<Incomin
 }
 
 function selectResolver(route: HttpRoute, { idleTimeoutMs, signal }: HttpRequest): NameResolver {
-  const { proxy, names = systemNameResolver } = route;
-  if (proxy?.dnsOverHttps === undefined) return names;
+  const { proxy, nameResolver = systemNameResolver } = route;
+  if (proxy?.dnsOverHttps === undefined) return nameResolver;
   const headers = { 'content-type': DNS_MESSAGE, accept: DNS_MESSAGE };
   const query = {
     url: new URL(proxy.dnsOverHttps),
@@ -190,7 +190,7 @@ function selectResolver(route: HttpRoute, { idleTimeoutMs, signal }: HttpRequest
   // Like the proxy, the resolver is the administrator's choice.
   const resolverRoute = { ...route, isAllowed: () => true, proxy: { ...proxy, dnsOverHttps: undefined } };
   const post = (body: Buffer): Promise<IncomingMessage> => sendOnce({ ...query, body }, resolverRoute);
-  return { ...names, resolveExternally: (host) => resolveOverHttps(host, post) };
+  return { ...nameResolver, resolveExternally: (host) => resolveOverHttps(host, post) };
 }
 
 /** `origin` is for a proxy, which needs the absolute URL. */

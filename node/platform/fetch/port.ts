@@ -164,7 +164,7 @@ export interface DirectoryChange {
   }[];
 }
 
-export interface DirectoryChanges extends DirectoryServer {
+export interface DirectoryModifyRequest extends DirectoryServer {
   readonly changes: readonly DirectoryChange[];
 }
 
@@ -222,16 +222,16 @@ export interface FetchPort {
   exchange(request: ExchangeRequest): Promise<ExchangeResult>;
   searchDirectory(request: DirectorySearch): Promise<DirectoryResult>;
   /** Requires TLS. */
-  changeDirectory(request: DirectoryChanges): Promise<DirectoryChangeResult>;
+  modifyDirectory(request: DirectoryModifyRequest): Promise<DirectoryChangeResult>;
   /**
    * `type` is the numeric record type (RFC 1035 §3.2.2). Uses the configured resolver; without one, only TXT works,
    * through the system resolver.
    */
   lookUpDns(request: { name: string; type: number; timeoutMs: number }): Promise<DnsResult>;
   /** Not validated, and cached for up to a minute unless `fresh` is set. */
-  dnsRecords(request: RecordsQuery): Promise<RecordsResult>;
+  resolveRecords(request: RecordsQuery): Promise<RecordsResult>;
   /** Resolves as `send` does for delivery. Without a validating resolver, no answer is secure. */
-  secureRecords(request: { name: string; type: SecureRecordType }): Promise<SecureResult>;
+  resolveSecureRecords(request: { name: string; type: SecureRecordType }): Promise<SecureResult>;
 }
 
 export const FETCH_METHODS: Methods<FetchPort> = {
@@ -239,8 +239,8 @@ export const FETCH_METHODS: Methods<FetchPort> = {
   post: true,
   exchange: true,
   searchDirectory: true,
-  changeDirectory: true,
+  modifyDirectory: true,
   lookUpDns: true,
-  dnsRecords: true,
-  secureRecords: true,
+  resolveRecords: true,
+  resolveSecureRecords: true,
 };

@@ -11,7 +11,7 @@ import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { parseAllowedRanges } from './address-guard.ts';
 import { connectTls } from './connect-tls.ts';
-import { changeDirectory, getFromDirectory, searchDirectory } from './directory.ts';
+import { getFromDirectory, modifyDirectory, searchDirectory } from './directory.ts';
 import { queryDns, querySystemTxt, TXT_RECORD_TYPE } from './dns-query.ts';
 import { createDnsRecordLookup } from './dns-records.ts';
 import { guardedExchange, guardedGet, guardedPost } from './guarded-request.ts';
@@ -149,9 +149,9 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
         return request.honoursRetryAfter ? withRetryAfter(request.url, send) : send();
       },
       searchDirectory: (params: unknown) => searchDirectory(directoryRequest.parse(params), allowed),
-      changeDirectory: (params: unknown) => changeDirectory(changesRequest.parse(params), allowed),
-      dnsRecords: (params: unknown) => lookUpRecords(recordsRequest.parse(params)),
-      secureRecords: async (params: unknown): Promise<SecureResult> => {
+      modifyDirectory: (params: unknown) => modifyDirectory(changesRequest.parse(params), allowed),
+      resolveRecords: (params: unknown) => lookUpRecords(recordsRequest.parse(params)),
+      resolveSecureRecords: async (params: unknown): Promise<SecureResult> => {
         const { name, type } = secureRequest.parse(params);
         return dns(name, type).then(
           (response) => ({ kind: 'ok', ...response }),
@@ -165,7 +165,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
         return { kind: 'refused', detail: 'no validating resolver is configured (fetch.resolver)' };
       },
     },
-    onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'fetch fault'),
+    onError: (error, method) => log.error({ method, error: (error as Error).message }, 'fetch fault'),
   });
   return {
     stop() {

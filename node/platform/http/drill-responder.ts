@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { followDrill } from '#node/platform/levels/run-level.ts';
+import { watchDrillState } from '#node/platform/levels/run-level.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 /** In a request, a random challenge. In the response, its tag. */
@@ -20,7 +20,7 @@ export type DrillResponder = (request: IncomingHttpHeaders) => {
 };
 
 export function createDrillResponder(gateway: string, layout: Layout, log: Log): DrillResponder {
-  const isOutOfService = followDrill(layout, log);
+  const isOutOfService = watchDrillState(layout, log);
   return ({ [DRILL_HEADER]: challenge }) => ({
     status: isOutOfService() ? 503 : 200,
     headers: typeof challenge === 'string' ? { [DRILL_HEADER]: gatewayTag(gateway, challenge) } : {},

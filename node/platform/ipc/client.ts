@@ -43,7 +43,7 @@ export interface IpcStream {
 interface PendingCall {
   resolve(value: unknown): void;
   reject(error: Error): void;
-  item?(value: unknown): Promise<void> | void;
+  onItem?(value: unknown): Promise<void> | void;
 }
 
 /** Shared by all clients of a thread. Otherwise Node.js allocates and frees a buffer of this size for each response. */
@@ -77,7 +77,7 @@ export function createIpcClient<Port, Streams = unknown>(
     const call = pending.get(frame.id);
     if (!call) return;
     if ('item' in frame) {
-      Promise.resolve(call.item?.(frame.item)).then(
+      Promise.resolve(call.onItem?.(frame.item)).then(
         () => socket?.write(encodeFrame({ id: frame.id, more: true })),
         (error: Error) => {
           pending.delete(frame.id);
@@ -139,7 +139,7 @@ export function createIpcClient<Port, Streams = unknown>(
     call: (method, request) => new Promise((resolve, reject) => send(method, request, { resolve, reject })),
     stream(method, request, onItem) {
       const { promise: done, resolve, reject } = Promise.withResolvers<void>();
-      const id = send(method, request, { resolve: () => resolve(), reject, item: onItem });
+      const id = send(method, request, { resolve: () => resolve(), reject, onItem });
       return {
         done,
         stop() {

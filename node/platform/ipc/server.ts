@@ -4,7 +4,7 @@
  * The first frame of a connection must carry the token in `<socket>.token`, which is regenerated at each start. A
  * process that cannot read that file, because of its user or its sandbox, cannot call.
  *
- * An exception with a string `code` is passed to the caller. Any other is reported to `onFault`, and the caller sees
+ * An exception with a string `code` is passed to the caller. Any other is reported to `onError`, and the caller sees
  * only `internal`.
  */
 
@@ -36,7 +36,7 @@ export function tokenFilePath(socketPath: string): string {
   return `${socketPath}.token`;
 }
 
-export type FaultListener = (error: unknown, method: string) => void;
+export type ErrorListener = (error: unknown, method: string) => void;
 
 export interface IpcService<Port, Streams = unknown> {
   /** To refuse a call, throw an error with a documented `code`. */
@@ -46,7 +46,7 @@ export interface IpcService<Port, Streams = unknown> {
   readonly mode?: number;
   /** Any process that can open the socket may call, but only with small requests. */
   readonly withoutToken?: true;
-  readonly onFault: FaultListener;
+  readonly onError: ErrorListener;
 }
 
 /** Rejects with `SocketInUseError` if another process is listening there (unix-listener.ts). */
@@ -57,7 +57,7 @@ export async function startIpcServer<Port = never, Streams = unknown>(
   const token = randomBytes(32).toString('base64url');
   const { close } = await listenOnUnixSocket(socketPath, {
     onConnection: (socket) => serveConnection(socket, Buffer.from(token), service),
-    onLoss: (error) => service.onFault(error, 'socket'),
+    onLoss: (error) => service.onError(error, 'socket'),
     mode: service.mode,
     companionFile: service.withoutToken ? undefined : { path: tokenFilePath(socketPath), text: token },
   });
@@ -70,10 +70,10 @@ function serveConnection<Port, Streams>(
   service: IpcService<Port, Streams>,
 ): void {
   let isAuthenticated = false;
-  const streams = new Map<number, { more: () => void; abort: AbortController }>();
+  const streams = new Map<number, { more: () => void; controller: AbortController }>();
   socket.on('error', () => {}); // `close` follows and aborts any streams.
   socket.on('close', () => {
-    for (const stream of streams.values()) stream.abort.abort();
+    for (const stream of streams.values()) stream.controller.abort();
   });
   const send = (message: unknown): void => {
     if (!socket.destroyed) socket.write(encodeFrame(message));
@@ -95,7 +95,7 @@ function serveConnection<Port, Streams>(
       }
       isAuthenticated = true;
     } else if (frame.more) streams.get(frame.id)?.more();
-    else if (frame.stop) streams.get(frame.id)?.abort.abort();
+    else if (frame.stop) streams.get(frame.id)?.controller.abort();
     else void respond(frame.id, String(frame.method), frame.params);
   };
   const read = createFrameReader(receive, () => (isAuthenticated ? FRAME_BYTES_MAX : TOKEN_FRAME_BYTES_MAX));
@@ -116,7 +116,7 @@ function serveConnection<Port, Streams>(
       if (typeof code === 'string' && !code.startsWith('ERR_')) {
         send({ id, error: { code, message: (error as Error).message } });
       } else {
-        service.onFault(error, method);
+        service.onError(error, method);
         send({ id, error: { code: 'internal', message: 'internal error' } });
       }
     }
@@ -126,24 +126,24 @@ function serveConnection<Port, Streams>(
     id: number,
     run: (push: (item: unknown) => Promise<void>, signal: AbortSignal) => Promise<void>,
   ): Promise<void> {
-    const abort = new AbortController();
-    const entry = { more: () => {}, abort };
+    const controller = new AbortController();
+    const entry = { more: () => {}, controller };
     streams.set(id, entry);
     const push = (item: unknown): Promise<void> =>
       new Promise((resolve, reject) => {
         const onAbort = (): void => reject(Object.assign(new Error('stream stopped'), { code: 'stopped' }));
-        if (abort.signal.aborted) return onAbort();
-        abort.signal.addEventListener('abort', onAbort, { once: true });
+        if (controller.signal.aborted) return onAbort();
+        controller.signal.addEventListener('abort', onAbort, { once: true });
         entry.more = () => {
-          abort.signal.removeEventListener('abort', onAbort);
+          controller.signal.removeEventListener('abort', onAbort);
           resolve();
         };
         send({ id, item });
       });
     try {
-      await run(push, abort.signal);
+      await run(push, controller.signal);
     } catch (error) {
-      if (!abort.signal.aborted) throw error;
+      if (!controller.signal.aborted) throw error;
     } finally {
       streams.delete(id);
     }
@@ -153,7 +153,7 @@ function serveConnection<Port, Streams>(
     try {
       read(chunk);
     } catch (error) {
-      service.onFault(error, 'frame');
+      service.onError(error, 'frame');
       socket.destroy();
     }
   });

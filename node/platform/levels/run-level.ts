@@ -53,13 +53,13 @@ export function endPowerDrain(layout: Layout): void {
 }
 
 /** The result is cheap enough to call for each message. A change takes effect within a second. */
-export function followRunLevel(layout: Layout, log: Log): () => RunLevel {
+export function watchRunLevel(layout: Layout, log: Log): () => RunLevel {
   const current = watchRunLevelFile(layout, log);
   return () => current()?.level ?? 'running';
 }
 
 /** Returns a function that reports whether a failover drill has this gateway out of service. */
-export function followDrill(layout: Layout, log: Log): () => boolean {
+export function watchDrillState(layout: Layout, log: Log): () => boolean {
   const current = watchRunLevelFile(layout, log);
   return () => current()?.untilMs !== undefined;
 }

@@ -1,7 +1,7 @@
 /** Detects what started this process, which decides whether `sealgate keys` runs the process or the command. */
 import { fstatSync, readFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
-import { isStartedBySocket } from './unit.ts';
+import { isSocketActivated } from './unit.ts';
 
 /** The supervisor's process id. Grandchildren inherit it, but have a different parent. */
 export const SUPERVISOR_VARIABLE = 'SEALGATE_SUPERVISOR';
@@ -9,7 +9,7 @@ export const SUPERVISOR_VARIABLE = 'SEALGATE_SUPERVISOR';
 export const STOP_WAIT_MS = 20_000; // Time to finish sessions and deliveries before SIGKILL. The spool is safe either way.
 
 export function isSupervised(): boolean {
-  return process.env[SUPERVISOR_VARIABLE] === String(process.ppid) || isStartedBySocket();
+  return process.env[SUPERVISOR_VARIABLE] === String(process.ppid) || isSocketActivated();
 }
 
 /** The supervisor exited before this process came up, so it must not take resources that its successor needs. */

@@ -17,8 +17,8 @@ export const FIRST_PASSED_FD = 3; // sd_listen_fds(3).
 export const isPackaged = (): boolean => UNIT_VARIABLE in process.env;
 
 /** The command that an administrator uses to start the gateway of this data folder. */
-export const startCommand = (data: string, fallback = 'sealgate start'): string =>
-  data === PACKAGE_DATA && existsSync(UNIT_SOCKETS) ? 'systemctl start sealgate' : fallback;
+export const startCommand = (dataFolder: string, fallback = 'sealgate start'): string =>
+  dataFolder === PACKAGE_DATA && existsSync(UNIT_SOCKETS) ? 'systemctl start sealgate' : fallback;
 
 /** The name of the service and of its user. */
 export const serviceUnitName = (name: string): string => `sealgate-${name}`;
@@ -37,19 +37,19 @@ export function writeUnitVariables(path: string, args: readonly string[]): void 
 }
 
 /** Whether this process itself was socket-activated. Its children inherit the variables. */
-export const isStartedBySocket = (): boolean =>
+export const isSocketActivated = (): boolean =>
   isPackaged() && process.env.LISTEN_PID === String(process.pid);
 
 /** Accepts the first `count` connections. Later ones wait until the service exits, and systemd closes them. */
 export function acceptUnitConnections(count: number): Promise<Socket[]> {
   return new Promise((resolve, reject) => {
-    const callers: Socket[] = [];
+    const sockets: Socket[] = [];
     const server = createServer({ allowHalfOpen: true }, (socket) => {
       socket.on('error', () => {}); // `close` follows.
-      callers.push(socket);
-      if (callers.length < count) return;
+      sockets.push(socket);
+      if (sockets.length < count) return;
       server.close();
-      resolve(callers);
+      resolve(sockets);
     });
     server.on('error', reject).listen({ fd: FIRST_PASSED_FD });
   });

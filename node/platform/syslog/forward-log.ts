@@ -12,7 +12,7 @@ import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { forwardLogLine, parseSeverity, setLogForwarder, writeLogLine } from '#node/platform/runtime/log.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import { openSyslog } from './syslog-link.ts';
+import { openSyslog } from './syslog-connection.ts';
 import { createSyslogSender, type SyslogSender } from './syslog-sender.ts';
 
 const LINE_CHARS_MAX = 65_536; // Keeps an unterminated line from exhausting the supervisor's memory.

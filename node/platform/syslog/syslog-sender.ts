@@ -5,7 +5,7 @@
 
 import { pause } from '#node/platform/runtime/pause.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import type { SyslogLink, SyslogMessage } from './syslog-link.ts';
+import type { SyslogConnection, SyslogMessage } from './syslog-connection.ts';
 
 const WAITING_CHARS_MAX = 4 * 1024 * 1024; // About 15,000 lines.
 const BATCH_SIZE = 200;
@@ -22,15 +22,15 @@ export interface SyslogSender {
 
 /** `onState` is called with the problem when sending starts to fail, and with null when it recovers. */
 export function createSyslogSender(
-  open: () => Promise<SyslogLink>,
+  open: () => Promise<SyslogConnection>,
   onState: (problem: string | null) => void,
 ): SyslogSender {
   const waiting: SyslogMessage[] = [];
-  const closed = new AbortController();
+  const closeController = new AbortController();
   let waitingChars = 0;
   let dropped = 0;
   let retryMs = RETRY_MS_MIN;
-  let link: SyslogLink | null = null;
+  let connection: SyslogConnection | null = null;
   let problem: string | null = null;
   let running: Promise<void> | null = null;
   const notify = (currentProblem: string | null): void => {
@@ -40,11 +40,11 @@ export function createSyslogSender(
   };
 
   async function sendBatch(): Promise<void> {
-    link ??= await open();
+    connection ??= await open();
     const batch = waiting.slice(0, BATCH_SIZE);
     const lost = dropped;
-    await link.send([...batch, ...(lost > 0 ? [createLossNotice(lost)] : [])]);
-    if (problem !== null) await pause(RECOVERY_MS, closed.signal).then(() => link?.send([]));
+    await connection.send([...batch, ...(lost > 0 ? [createLossNotice(lost)] : [])]);
+    if (problem !== null) await pause(RECOVERY_MS, closeController.signal).then(() => connection?.send([]));
     dropped -= lost;
     for (const { text } of waiting.splice(0, batch.length)) waitingChars -= text.length;
     retryMs = RETRY_MS_MIN;
@@ -52,12 +52,12 @@ export function createSyslogSender(
   }
 
   async function run(): Promise<void> {
-    while (waiting.length > 0 && !closed.signal.aborted) {
+    while (waiting.length > 0 && !closeController.signal.aborted) {
       await sendBatch().catch(async (error: Error & { code?: string }) => {
-        link?.destroy();
-        link = null;
+        connection?.destroy();
+        connection = null;
         notify(error.message || (error.code ?? 'no connection'));
-        await pause(retryMs, closed.signal);
+        await pause(retryMs, closeController.signal);
         retryMs = Math.min(retryMs * 2, RETRY_MS_MAX);
       });
     }
@@ -66,7 +66,7 @@ export function createSyslogSender(
 
   return {
     push(message) {
-      if (closed.signal.aborted) return;
+      if (closeController.signal.aborted) return;
       if (waitingChars + message.text.length > WAITING_CHARS_MAX) dropped += 1;
       else {
         waiting.push(message);
@@ -77,12 +77,12 @@ export function createSyslogSender(
     async close() {
       if (running)
         await withTimeout(
-          running.then(() => link?.end()),
+          running.then(() => connection?.end()),
           FLUSH_TIMEOUT_MS,
         ).catch(() => {});
-      closed.abort();
-      link?.destroy();
-      link = null;
+      closeController.abort();
+      connection?.destroy();
+      connection = null;
     },
   };
 }

@@ -8,22 +8,22 @@
 import { hash, randomBytes } from 'node:crypto';
 import { createReadStream, existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Marks } from '#domain/policy/planning/conversation-marks.ts';
+import type { ConversationFlags } from '#domain/policy/planning/conversation-marks.ts';
 
 const RETENTION_MONTHS = 24;
 const FILE_NAME = /^\d{4}-\d\d\.[0-9a-f]{16}$/;
 const MARKS_RANGE = 16;
 
 /** Returns the marks (flags that say how a conversation is protected) of each thread key. */
-export type FindMarks = (keys: readonly string[]) => Promise<Marks[]>;
+export type FindMarks = (keys: readonly string[]) => Promise<ConversationFlags[]>;
 
 /** 48 bits. A collision can only add protection. */
 export const keyDigest = (key: string): number =>
   Number.parseInt(hash('sha256', key.toLowerCase()).slice(0, 12), 16);
 
-export const toEntry = (digest: number, marks: Marks): number => digest * MARKS_RANGE + marks;
+export const toEntry = (digest: number, marks: ConversationFlags): number => digest * MARKS_RANGE + marks;
 export const entryDigest = (entry: number): number => Math.floor(entry / MARKS_RANGE);
-export const entryMarks = (entry: number): Marks => entry % MARKS_RANGE;
+export const entryMarks = (entry: number): ConversationFlags => entry % MARKS_RANGE;
 
 export const formatMonth = (atMs: number): string => new Date(atMs).toISOString().slice(0, 7);
 export const newFileName = (month: string): string => `${month}.${randomBytes(8).toString('hex')}`;
@@ -69,7 +69,7 @@ export async function readEntries(
 }
 
 /** Searches the files without keeping them in memory, for a dry run. */
-export async function searchFiles(folder: string, keys: readonly string[]): Promise<Marks[]> {
+export async function searchFiles(folder: string, keys: readonly string[]): Promise<ConversationFlags[]> {
   const digests = keys.map(keyDigest);
   const found = new Map(digests.map((digest) => [digest, 0]));
   for (const name of fileSizes(folder).keys()) {

@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import type { Marks } from '#domain/policy/planning/conversation-marks.ts';
+import type { ConversationFlags } from '#domain/policy/planning/conversation-marks.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { SyncedLines } from '#node/platform/files/synced-lines.ts';
 import {
@@ -32,7 +32,7 @@ export interface MarkStore {
   /** `pending`: a takeover may add marks shortly. `incomplete`: marks may be missing, for an unknown time. */
   state(): 'complete' | 'pending' | 'incomplete';
   /** Resolves when the marks are on stable storage. */
-  add(keys: readonly string[], marks: Marks): Promise<void>;
+  add(keys: readonly string[], marks: ConversationFlags): Promise<void>;
   /** Deletes the files that have expired by `atMs`, and reads the others. */
   prune(atMs: number): Promise<void>;
   close(): Promise<void>;
@@ -121,7 +121,7 @@ class MarkTable {
   #slots = new Float64Array(1024);
   #count = 0;
 
-  get(digest: number): Marks {
+  get(digest: number): ConversationFlags {
     return entryMarks(this.#slots[this.#findSlot(digest)]!);
   }
 

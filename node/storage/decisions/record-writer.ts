@@ -39,7 +39,7 @@ export interface RecordWriter {
 export interface RecordWriterOptions {
   readonly folder: string;
   /** The path of the public key that records are sealed to. */
-  readonly publicKey: string;
+  readonly publicKeyPath: string;
   readonly nowMs: () => number;
   readonly onError: (error: Error) => void;
   readonly fileBytesMax?: number;
@@ -90,7 +90,7 @@ export function createRecordWriter(options: RecordWriterOptions): RecordWriter {
     // An erasure renames the file before it rewrites it (erase-records.ts).
     if (file !== null && !isFull && existsSync(file.path)) return file;
     await closeFile();
-    const key = readFileSync(options.publicKey); // Read for each file, because the key changes when a gateway is removed.
+    const key = readFileSync(options.publicKeyPath); // Read for each file, because the key changes when a gateway is removed.
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
     const path = join(folder, newRecordFileName(startMs));
     const handle = await open(path, 'ax', FILE_MODE);
@@ -183,7 +183,7 @@ export function openDecisionRecords(
   }
   return createRecordWriter({
     folder: layout.decisions,
-    publicKey: layout.decisionsPublicKey,
+    publicKeyPath: layout.decisionsPublicKey,
     nowMs: Date.now,
     onError: (error) => log.error({ error: error.message }, 'could not write decision records'),
   });

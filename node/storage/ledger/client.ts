@@ -67,14 +67,14 @@ export function createLedgerClient(socketPath: string, waitMs: number = LEDGER_W
     checkpoints: (from, limit) => call('checkpoints', { from, limit }),
     signExport: () => call('signExport', null),
     snapshots: {
-      async save(name, at, data) {
+      async save(name, head, data) {
         if (data.length > SNAPSHOT_BYTES_MAX) {
           throw new LogError(
             'too-large',
             `a snapshot of ${data.length} bytes exceeds the limit of ${SNAPSHOT_BYTES_MAX}`,
           );
         }
-        await call('saveSnapshot', { name, at, data });
+        await call('saveSnapshot', { name, head, data });
       },
       load: (name) => call('loadSnapshot', { name }),
     },
@@ -93,9 +93,9 @@ export function createLedgerClient(socketPath: string, waitMs: number = LEDGER_W
       dataKey: (subject) => call('offline.dataKey', { subject }),
       readStream: (name) => call('offline.readStream', { stream: name }),
       clear: (entries) => call('offline.clear', { entries }),
-      setAside: () => call('offline.setAside', null),
-      readAside: () => call('offline.readAside', null),
-      clearAside: (id) => call('offline.clearAside', { id }),
+      archive: () => call('offline.archive', null),
+      readArchived: () => call('offline.readArchived', null),
+      deleteArchived: (id) => call('offline.deleteArchived', { id }),
     },
     close() {
       closed.abort();

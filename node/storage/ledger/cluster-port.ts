@@ -27,7 +27,7 @@ export interface ClusterMember {
   readonly twinHosts: readonly string[];
   readonly version: string;
   /** The newest log format that it reads (domain/kernel/log-format.ts). */
-  readonly reads: number;
+  readonly maxLogFormat: number;
 }
 
 export interface ClusterView {
@@ -43,7 +43,7 @@ export interface ClusterView {
   readonly superseded?: boolean;
   readonly members: readonly ClusterMember[];
   /** Removed gateways, whose accepted messages may still have to be taken over. */
-  readonly former: readonly Pick<ClusterMember, 'node' | 'alive' | 'spoolEpoch' | 'spoolOwner'>[];
+  readonly formerMembers: readonly Pick<ClusterMember, 'node' | 'alive' | 'spoolEpoch' | 'spoolOwner'>[];
   /** The gateway that is handing over its messages, or null. */
   readonly departure: Departure | null;
   readonly spoolEpoch: number;

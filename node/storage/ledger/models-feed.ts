@@ -38,7 +38,7 @@ async function restoreModels(ledger: Pick<LedgerPort, 'snapshots'>, models: Read
   try {
     const snapshot = await ledger.snapshots.load(SNAPSHOT_NAME);
     const contents = snapshot && (deserialize(snapshot.data) as ModelsSnapshot); // The store has verified its hash.
-    if (contents?.version === VERSION && contents.state.position === snapshot?.at.position)
+    if (contents?.version === VERSION && contents.state.position === snapshot?.head.position)
       return models.restore(contents.state);
   } catch {
     // Replay everything.
@@ -73,16 +73,16 @@ export async function replayInto(
   }
 }
 
-/** `at` is the head that the models have reached. Never rejects. */
+/** `head` is the head that the models have reached. Never rejects. */
 async function saveModels(
   ledger: Pick<LedgerPort, 'snapshots'>,
   models: ReadModels,
-  at: Head,
+  head: Head,
 ): Promise<void> {
   if (models.partnerKeys.size > KEYS_MAX) return;
   try {
     const contents: ModelsSnapshot = { version: VERSION, state: models.save() };
-    const { position, hash, generation } = at;
+    const { position, hash, generation } = head;
     await ledger.snapshots.save(SNAPSHOT_NAME, { position, hash, generation }, serialize(contents));
   } catch {
     // The next start just replays more.
@@ -115,17 +115,17 @@ const LONG_REPLAY_EVENTS = 5_000n;
 
 interface FeedOptions {
   /** This process saves the snapshots. */
-  readonly savesSnapshots?: boolean;
+  readonly saveSnapshots?: boolean;
   readonly saveEveryEvents?: bigint;
   /** Stop at this position, until a fork has been opened and ended. */
   readonly until?: bigint | undefined;
 }
 
 /** Feeds fresh models. Resolves when they first catch up with the head of the log. */
-export async function feedModels(
+export async function subscribeReadModels(
   ledger: Pick<LedgerPort, 'subscribe' | 'snapshots' | 'read' | 'head'>,
   models: ReadModels,
-  { savesSnapshots = false, saveEveryEvents = SAVE_INTERVAL_EVENTS, until }: FeedOptions = {},
+  { saveSnapshots = false, saveEveryEvents = SAVE_INTERVAL_EVENTS, until }: FeedOptions = {},
 ): Promise<ModelsFeed> {
   /** The redactions up to here were applied to the log before the models read it. */
   let redactedTo = (await ledger.head()).position;
@@ -137,14 +137,14 @@ export async function feedModels(
   let head: Head | null = null;
   const restoredPosition = models.position;
   const isLarge = models.certificates.size > LONG_REPLAY_EVENTS;
-  let savedAt = restoredPosition;
+  let savedPosition = restoredPosition;
   const saveLock = new Lock();
   let pause = until === undefined ? null : { at: until, ...Promise.withResolvers<void>() };
   let isStopped = false;
   const save = async (minNewEvents: bigint): Promise<void> => {
     if (pause || staleFrom !== null) return;
-    if (!head || head.position !== models.position || head.position - savedAt < minNewEvents) return;
-    savedAt = head.position;
+    if (!head || head.position !== models.position || head.position - savedPosition < minNewEvents) return;
+    savedPosition = head.position;
     await saveModels(ledger, models, head);
   };
   const apply = (event: StoredEvent): void => {
@@ -163,7 +163,7 @@ export async function feedModels(
       head = last;
       redactedTo = last.position;
       staleFrom = null;
-      savedAt = 0n;
+      savedPosition = 0n;
       collectGarbage();
     }
   };
@@ -189,7 +189,7 @@ export async function feedModels(
       if (staleFrom !== null) await rebuild();
     }
     wakeWaiters();
-    if (savesSnapshots && batch.caughtUp && models.position - savedAt >= saveEveryEvents) {
+    if (saveSnapshots && batch.caughtUp && models.position - savedPosition >= saveEveryEvents) {
       void saveLock.run(() => save(saveEveryEvents));
     }
     if (batch.caughtUp) caughtUp.resolve();
@@ -202,7 +202,7 @@ export async function feedModels(
       isStopped = true;
       pause?.resolve();
       subscription.stop();
-      if (!savesSnapshots) return;
+      if (!saveSnapshots) return;
       const finalSave = saveLock.run(() => save(1n));
       await withTimeout(finalSave, FINAL_SAVE_TIMEOUT_MS);
     },

@@ -59,11 +59,11 @@ export interface OfflinePort {
   /** Empties the journal. Returns false, without doing so, unless it has exactly this many changes and data keys. */
   clear(entries: number): Promise<boolean>;
   /** Sets the current journal aside for a later merge, and starts an empty one with its own base. */
-  setAside(): Promise<void>;
+  archive(): Promise<void>;
   /** The journals that were set aside, oldest first. Their secrets remain usable. */
-  readAside(): Promise<readonly OfflineJournal[]>;
+  readArchived(): Promise<readonly OfflineJournal[]>;
   /** Removes the journal with this `journalId`, if it is set aside. */
-  clearAside(id: string): Promise<void>;
+  deleteArchived(id: string): Promise<void>;
 }
 
 const UNCHAINED = {

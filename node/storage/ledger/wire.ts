@@ -31,7 +31,7 @@ export interface LedgerCalls {
   signers(): Result<LedgerPort['signers']>;
   checkpoints(request: { from: Position; limit: number }): readonly SignedHead[];
   signExport(): SignedHead;
-  saveSnapshot(request: { name: string; at: Head; data: Uint8Array }): void;
+  saveSnapshot(request: { name: string; head: Head; data: Uint8Array }): void;
   loadSnapshot(request: { name: string }): Result<LedgerPort['snapshots']['load']>;
   vaultGet(request: { name: string }): Uint8Array | null;
   vaultPut(request: { name: string; value: Uint8Array; onlyIfAbsent: boolean }): Uint8Array;
@@ -45,9 +45,9 @@ export interface LedgerCalls {
   'offline.dataKey'(request: { subject: string }): Uint8Array | null;
   'offline.readStream'(request: { stream: string }): readonly StoredEvent[];
   'offline.clear'(request: { entries: number }): boolean;
-  'offline.setAside'(): void;
-  'offline.readAside'(): readonly OfflineJournal[];
-  'offline.clearAside'(request: { id: string }): void;
+  'offline.archive'(): void;
+  'offline.readArchived'(): readonly OfflineJournal[];
+  'offline.deleteArchived'(request: { id: string }): void;
   'cluster.view'(): ClusterView;
   'cluster.claimSpool'(request: { node: string; epoch: number }): Result<ClusterPort['claimSpool']>;
   'cluster.renewSpool'(request: { epoch: number }): Result<ClusterPort['renewSpool']>;

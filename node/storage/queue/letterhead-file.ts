@@ -3,7 +3,7 @@
  * is too large to travel in every queue entry. A storage format: fields may only be added.
  */
 import { readFileSync, statSync } from 'node:fs';
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { Letterhead } from '#domain/partners/notices/notice-content.ts';
 import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
@@ -25,7 +25,7 @@ export function createLetterheadReader(path: string): LetterheadLookup {
       const { ino, mtimeMs } = statSync(path);
       const version = `${ino} ${mtimeMs}`;
       if (cached?.version !== version) cached = { version, file: JSON.parse(readFileSync(path, 'utf8')) };
-      const domain = domainOf(address).toLowerCase();
+      const domain = getDomain(address).toLowerCase();
       const found = cached.file.templates.find(({ domains }) => domains.includes(domain));
       return found && buildLetterhead(found.template, undefined, domain, language);
     } catch {

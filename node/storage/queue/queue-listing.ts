@@ -65,7 +65,7 @@ export async function listWhenJournaled(layout: Layout): Promise<QueueListing> {
 }
 
 /** The ids that have left the queue. The sender discards a file that is queued again with one of them. */
-export const departedQueueIds = (layout: Layout): ReadonlySet<string> => readJournal(layout).gone;
+export const readRemovedQueueIds = (layout: Layout): ReadonlySet<string> => readJournal(layout).gone;
 
 /** The named routes that queued messages wait for. */
 export function listQueuedRoutes(layout: Layout): Set<string> {

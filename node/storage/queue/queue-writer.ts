@@ -37,7 +37,7 @@ export class QueueWriteError extends Error {
 export interface QueueCopy {
   readonly header: QueueHeader;
   /** The message's bytes, with CRLF line endings and no dot-stuffing. Iterated once, before `write` resolves. */
-  readonly pieces: Iterable<Uint8Array>;
+  readonly chunks: Iterable<Uint8Array>;
 }
 
 /** A copy on stable storage, under a name that the sender ignores. */
@@ -68,11 +68,11 @@ export function createQueueWriter(layout: Layout): QueueWriter {
     if (existsSync(target)) return null;
     const path = `${layout.queueIncoming}/${copy.header.queueId}.${writerId}-${serial++}.tmp`;
     const sealer = new Sealer(publicKey);
-    const pieces = copy.pieces[Symbol.iterator]();
-    const start = readLeadingPieces(pieces);
+    const chunks = copy.chunks[Symbol.iterator]();
+    const start = readLeadingChunks(chunks);
     if (start.isComplete)
       await writeSynced(path, Buffer.concat(sealer.sealAll(copy.header, start.buffered)), spares);
-    else await writeDurably(path, (fd) => writeLarge(fd, sealer, copy.header, start.buffered, pieces));
+    else await writeDurably(path, (fd) => writeLarge(fd, sealer, copy.header, start.buffered, chunks));
     return { path, target };
   }
 
@@ -135,10 +135,10 @@ export async function writeSystemEntries(
 }
 
 /** Reads a whole small message, or the start of a large one. */
-function readLeadingPieces(pieces: Iterator<Uint8Array>): { buffered: Uint8Array[]; isComplete: boolean } {
+function readLeadingChunks(chunks: Iterator<Uint8Array>): { buffered: Uint8Array[]; isComplete: boolean } {
   const buffered: Uint8Array[] = [];
   for (let bufferedBytes = 0; bufferedBytes <= WRITE_BYTES; ) {
-    const next = pieces.next();
+    const next = chunks.next();
     if (next.done) return { buffered, isComplete: true };
     buffered.push(next.value);
     bufferedBytes += next.value.length;

@@ -55,7 +55,7 @@ export interface ReleaseRequest {
 }
 
 /** The reason shown for a message whose header marks it to be bounced. */
-export const BEING_RETURNED = 'being returned';
+export const BOUNCE_PENDING_REASON = 'being returned';
 
 /** The reason of a message that an operator has stopped before it was processed. */
 export const STOPPED = 'stopped by an administrator';
@@ -78,7 +78,7 @@ const releaseFilePath = (layout: QuarantineDir, holdId: string): string =>
   join(layout.spoolQuarantine, `${holdId}${RELEASE_SUFFIX}`);
 
 /** The id is determined by the message and its recipients. */
-export function buildHoldId(spoolId: string, recipients: readonly string[]): string {
+export function buildQuarantineId(spoolId: string, recipients: readonly string[]): string {
   const digest = createHash('sha256').update(recipients.join('\n')).digest('hex');
   return `${spoolId}.${digest.slice(0, DIGEST_CHARS)}`;
 }
@@ -230,7 +230,7 @@ function removeEntryFiles(layout: QuarantineLayout, holdId: string): void {
 }
 
 /** Whether the text is a valid hold id, and so not a path. */
-export const isHoldId = (text: string): boolean => parseHoldId(text) !== null;
+export const isQuarantineId = (text: string): boolean => parseHoldId(text) !== null;
 
 function parseHoldId(holdId: string): string | null {
   const spoolId = HOLD_ID.exec(holdId)?.groups?.spoolId ?? '';

@@ -15,7 +15,12 @@
 import { readdirSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { FolderSync } from './folder-sync.ts';
-import { IncomingMail, type SealedHeader, type SpoolFolders, type SpoolingHook } from './incoming-mail.ts';
+import {
+  IncomingSpoolFile,
+  type SealedHeader,
+  type SpoolFolders,
+  type SpoolingHook,
+} from './incoming-spool-file.ts';
 import { SpareFiles } from './spare-files.ts';
 import type { SpoolPublicKey } from './spool-public-key.ts';
 
@@ -77,24 +82,24 @@ export class SpoolWriter {
     return this.#freeBytes - declaredBytes < this.#options.freeBytesMin ? 'full' : 'ready';
   }
 
-  incoming(spoolId: string, headerBytesMax: number): IncomingMail {
-    return new IncomingMail(spoolId, headerBytesMax, this.#folders);
+  createFile(spoolId: string, headerBytesMax: number): IncomingSpoolFile {
+    return new IncomingSpoolFile(spoolId, headerBytesMax, this.#folders);
   }
 
   /** Resolves when the message is on stable storage. Otherwise rejects with a `SpoolError`, leaving nothing behind. */
   async commit(
-    mail: IncomingMail,
+    message: IncomingSpoolFile,
     header: SealedHeader,
-    sideTask: SpoolingHook | null = null,
+    hook: SpoolingHook | null = null,
   ): Promise<void> {
     if (this.#broken) {
-      mail.abort();
+      message.abort();
       throw new SpoolError('spool-broken', 'an earlier sync failed');
     }
     try {
-      await mail.commit(header, sideTask);
+      await message.commit(header, hook);
     } catch (error) {
-      if (error instanceof SpoolError) throw error; // Thrown by `sideTask`.
+      if (error instanceof SpoolError) throw error; // Thrown by `hook`.
       throw this.#classify(error as NodeJS.ErrnoException);
     }
   }

@@ -1,7 +1,7 @@
 /** Writes the output of a `Sealer` without copying it, and frees it at once, so that the next chunks reuse its memory. */
 import { writevSync } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
-import { sizeOf } from '#domain/formats/mime/text.ts';
+import { totalByteLength } from '#domain/formats/mime/text.ts';
 import { freeChunk } from './sealed-file.ts';
 
 /** `sealed` is unusable afterwards. */
@@ -26,5 +26,5 @@ export async function writeChunks(
 
 /** A full disk can cut a write short before the next one fails. */
 function remainingPieces(pieces: readonly Uint8Array[], writtenBytes: number): Buffer[] {
-  return writtenBytes === sizeOf(pieces) ? [] : [Buffer.concat(pieces).subarray(writtenBytes)];
+  return writtenBytes === totalByteLength(pieces) ? [] : [Buffer.concat(pieces).subarray(writtenBytes)];
 }

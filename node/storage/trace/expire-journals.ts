@@ -39,11 +39,11 @@ export function createJournalExpirer(folder: string): ExpireJournals {
 async function expireLines(
   file: FileHandle,
   { size, mtimeMs }: Stats,
-  { beforeMs, waiting }: TraceExpiry,
+  { beforeMs, pendingSpoolIds }: TraceExpiry,
 ): Promise<number> {
   let oldestMs = Number.POSITIVE_INFINITY;
   const mentionsPendingMessage = (line: string): boolean =>
-    [...line.matchAll(MESSAGE_ID_PATTERN)].some(([, id = '']) => waiting.has(id));
+    [...line.matchAll(MESSAGE_ID_PATTERN)].some(([, id = '']) => pendingSpoolIds.has(id));
   /** `defaultMs` is used if a crash has cut off the line's timestamp. */
   function hasExpired(line: string, defaultMs: number): boolean {
     if (isBlank(line)) return false;

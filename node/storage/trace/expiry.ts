@@ -4,7 +4,7 @@ export interface TraceExpiry {
   /** Older records have expired. */
   readonly beforeMs: number;
   /** The spool ids of messages that are still pending. Their records do not expire. */
-  readonly waiting: ReadonlySet<string>;
+  readonly pendingSpoolIds: ReadonlySet<string>;
   /** The disk space that must remain for mail while a database is rewritten. */
   readonly freeBytesMin: number;
 }

@@ -15,13 +15,13 @@ const listNames = (folder: string): string[] => (existsSync(folder) ? readdirSyn
 
 /** Continues at `from`, and returns where to continue next time. */
 export async function scrubJournals(
-  { trace, traceCopies }: Pick<Layout, 'trace' | 'traceCopies'>,
+  { trace, traceReplicas }: Pick<Layout, 'trace' | 'traceReplicas'>,
   from: Offsets,
   scrub: RecordScrubber,
 ): Promise<{ offsets: Offsets; isChanged: boolean }> {
   const offsets: Record<string, number> = {};
   let isChanged = false;
-  for (const folder of [trace, ...listNames(traceCopies).map((owner) => join(traceCopies, owner))]) {
+  for (const folder of [trace, ...listNames(traceReplicas).map((owner) => join(traceReplicas, owner))]) {
     // A rotation during one pass can hide a file, which the second finds.
     for (let pass = 0; pass < 2; pass++)
       for (const name of listNames(folder).filter((fileName) => fileName.endsWith('.jsonl')))

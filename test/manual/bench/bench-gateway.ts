@@ -2,8 +2,8 @@
 
 import { readFileSync } from 'node:fs';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
-import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { MailRow } from '#node/admin/features/mail/messages/trace-model.ts';
+import type { MessagePage } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { MessageRow } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { mailAuthority } from './mail-authority.ts';
@@ -91,8 +91,8 @@ export async function importPartner(gateway: Gateway): Promise<void> {
 }
 
 /** The trace of the latest message, which shows what was done to it. */
-export const latestMessage = async ({ admin }: Gateway): Promise<MailRow> =>
-  (await admin.query<MailPage>('mails.list', { limit: 1 })).rows[0]!;
+export const latestMessage = async ({ admin }: Gateway): Promise<MessageRow> =>
+  (await admin.query<MessagePage>('mails.list', { limit: 1 })).rows[0]!;
 
 /** A gateway's processes by name. The supervisor is `start`. */
 export function processesOf(gateway: Pick<Gateway, 'process'>): Map<string, number> {

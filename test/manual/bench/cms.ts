@@ -49,7 +49,9 @@ function kernelOf({ keyPem, certificate }: Identity): () => Promise<number> {
     otherCertificates: [],
     encryptionCertificate: null,
   };
-  const recipients = [{ certificate: x509, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' }] as const;
+  const recipients = [
+    { certificate: x509, transport: 'rsa-pkcs1', identifierType: 'issuer-and-serial' },
+  ] as const;
   return async () => {
     const signature = await signDetached([CONTENT], request);
     const content: Content = {

@@ -12,7 +12,7 @@ import { realParts } from '#test/support/node/admin/server/real-parts.ts';
 export async function ldapDirectory(settings: object, rewrite = (search: DirectorySearch) => search) {
   const stage = await realParts();
   const fetch = {
-    changeDirectory: () => assert.fail('nothing is written here'),
+    modifyDirectory: () => assert.fail('nothing is written here'),
     exchange: () => assert.fail('only LDAP is used here'),
     searchDirectory: (search: DirectorySearch) =>
       searchDirectory(rewrite(search), parseAllowedRanges(['127.0.0.0/8'])),

@@ -137,7 +137,7 @@ async function startFromSnapshot(folder: string): Promise<number> {
   const log = await open(folder);
   const snapshot = await log.snapshots.load('bench');
   if (!snapshot) throw new Error('no snapshot');
-  for await (const _ of log.read(snapshot.at.position + 1n)) throw new Error('nothing should follow');
+  for await (const _ of log.read(snapshot.head.position + 1n)) throw new Error('nothing should follow');
   const took = performance.now() - started;
   await log.close();
   return took;

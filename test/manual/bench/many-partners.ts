@@ -24,7 +24,7 @@ import {
 } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { writeName } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { writeSignatureAlgorithm } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
@@ -86,7 +86,7 @@ function partnerCertificate(n: number, issuer: TestCertificate, nowMs: number): 
 
 /** As in an administrator's bulk import. */
 function arrivalOf(certificate: X509Certificate, atMs: number): NewEvent {
-  const facts = toCertificateFacts(certificate, null);
+  const facts = toCertificateDetails(certificate, null);
   const event = { type: 'CertificateImported', origin: 'operator', ...facts, at: atMs } as const;
   const stream = certificateStream(certificate.sha256);
   const by = { atMs, actor: 'operator/bench', reason: 'bench' };

@@ -7,7 +7,7 @@ import { findEncryptionCertificate } from '#node/pki/keyring/encryption-keys.ts'
 import { createValidateClient } from '#node/pki/revocation/client.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
-import { feedModels } from '#node/storage/ledger/models-feed.ts';
+import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { benchGateway, NO_NEXT_HOP, protectedBy } from './bench-gateway.ts';
@@ -38,7 +38,7 @@ async function lookups(gateway: Gateway): Promise<number[]> {
   const ledger = createLedgerClient(gateway.layout.ledgerSocket);
   const validate = createValidateClient(gateway.layout);
   const models = new ReadModels();
-  const feed = await feedModels(ledger, models);
+  const feed = await subscribeReadModels(ledger, models);
   const validator = createCertificateValidator(models, validate, Date.now);
   const took = await eachMs(LOOKUPS, async (n) => {
     const address = addressOfPartner((n * 7919) % PARTNERS);

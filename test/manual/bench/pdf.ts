@@ -42,13 +42,13 @@ function kernel(): Buffer {
   if (parsed.kind === 'failed') throw new Error(parsed.detail);
   const made = makePdf({
     octets,
-    entity: parsed.mail,
+    entity: parsed.value,
     template: standardTemplate('Lake Clinic', 'en'),
     language: 'en',
     password: PASSWORD,
     algorithm: 'aes-256',
     recipient: 'bo@partner.example',
-    reply: { address: 'https://reply.clinic.example/r/token', untilMs: Date.UTC(2027, 0, 31) },
+    reply: { url: 'https://reply.clinic.example/r/token', untilMs: Date.UTC(2027, 0, 31) },
     attachOriginal: false,
     nowMs: Date.now(),
   });

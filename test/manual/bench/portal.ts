@@ -16,7 +16,7 @@ const backEnd: PortalBackend = {
     sender: valid.to[0]!,
     username: valid.username,
     isNumeric: false,
-    codes: [],
+    codeMethods: [],
     charactersMin: 12,
     chosenAtMs: null,
   }),
@@ -26,7 +26,7 @@ const backEnd: PortalBackend = {
   view: async () => ({ ...valid, language: 'en' }),
   changePassword: async () => ({ kind: 'registered' }),
   setLanguage: async () => {},
-  earlier: async () => [],
+  listReplies: async () => [],
   signOut: async () => ({ kind: 'ended' }),
   submit: async () => ({ kind: 'sent' }),
 };

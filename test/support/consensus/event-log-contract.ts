@@ -266,8 +266,8 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
       await log.snapshots.save('people', at, Buffer.from('new'));
       const loaded = await log.snapshots.load('people');
       assert.equal(Buffer.from(loaded!.data).toString(), 'new');
-      assert.equal(loaded!.at.position, at.position);
-      assert.deepEqual(Buffer.from(loaded!.at.hash), Buffer.from(at.hash));
+      assert.equal(loaded!.head.position, at.position);
+      assert.deepEqual(Buffer.from(loaded!.head.hash), Buffer.from(at.hash));
       await log.snapshots.save('empty', at, new Uint8Array());
       assert.equal((await log.snapshots.load('empty'))!.data.length, 0);
     });

@@ -72,7 +72,7 @@ export function decodeParts(mail: CapturedMail): { type: string; body: Buffer }[
   const octets = toOctets(mail.raw);
   const parsed = parseMime(octets);
   if (parsed.kind !== 'continue') return assert.fail('a mail that cannot be read');
-  return [...walkEntities(parsed.mail)].map((entity) => ({
+  return [...walkEntities(parsed.value)].map((entity) => ({
     type: entity.contentType.value,
     body: Buffer.from(concatChunks(decodedBody(octets, entity))),
   }));
@@ -91,7 +91,7 @@ export function extractText(mail: CapturedMail): string {
 export function extractSubject(mail: CapturedMail): string {
   const parsed = parseMime(toOctets(mail.raw));
   return parsed.kind === 'continue'
-    ? decodeEncodedWords(firstValue(parsed.mail.header, 'subject') ?? '')
+    ? decodeEncodedWords(firstValue(parsed.value.header, 'subject') ?? '')
     : assert.fail();
 }
 

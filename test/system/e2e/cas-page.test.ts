@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import type { OutstandingRevocation } from '#node/admin/features/pki/authorities/issuers-service.ts';
-import type { SharedKeys } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
+import type { DomainKeyList } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
 import { savedOctets } from '#test/support/e2e/browser.ts';
 import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { ANNA, addSmimeKeys, addUsers } from '#test/support/node/admin/server/seed.ts';
@@ -61,7 +61,7 @@ describe('the internal CA page', () => {
     const download = page.waitForEvent('download');
     await page.getByRole('button', { name: 'Download public key: S/MIME, example.org' }).first().click();
     await download;
-    const domainKeys = async () => (await web.admin.query<SharedKeys>('domainKeys.list')).domains[0]!.keys;
+    const domainKeys = async () => (await web.admin.query<DomainKeyList>('domainKeys.list')).domains[0]!.keys;
     const [first] = await domainKeys();
     for (const [button, action, expected] of [
       ['Generate new S/MIME keys', 'Generate keys', ['smime']],

@@ -9,7 +9,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { toTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
-import { type MailParts, NO_PARTS } from '#node/admin/features/mail/messages/trace-records.ts';
+import { type MessageRecords, NO_PARTS } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
 import {
   degraded,
@@ -118,10 +118,10 @@ describe('the cluster page', () => {
 
   it('names the gateways that have a message, and one that does not respond', async (t) => {
     const spoolId = journals.receive[0]!.spoolId;
-    const received = journals.receive[0] as unknown as NonNullable<MailParts['received']>;
+    const received = journals.receive[0] as unknown as NonNullable<MessageRecords['received']>;
     const parts = { ...NO_PARTS, received };
     t.mock.method(web.deps.gateways, 'self', () => ({ node: 'gw-1-a', name: 'gw-1' }));
-    t.mock.method(web.deps.others, 'trace', async (_node: string, query: string) => {
+    t.mock.method(web.deps.peerProxy, 'trace', async (_node: string, query: string) => {
       const moments = JSON.parse(query).ask === 'find' ? [toTimeKey(parts, spoolId)] : [];
       return JSON.stringify({
         sources: [{ of: 'gw-2-b', moments, next: null, mails: [{ spoolId, parts }] }],

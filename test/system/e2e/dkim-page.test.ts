@@ -48,7 +48,7 @@ describe('the DKIM and ARC page', () => {
     await page.getByRole('button', { name: 'Check DNS' }).first().click();
     await page.getByText('not published yet').first().waitFor();
     const { records } = (await keys()).at(-1)!;
-    web.network.dnsRecords = async (query) => ({
+    web.network.resolveRecords = async (query) => ({
       kind: 'ok',
       records: records.filter(({ name }) => name === query.name).map(({ text }) => [text]),
     });

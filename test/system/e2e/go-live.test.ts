@@ -13,7 +13,7 @@ import { after, before, it } from 'node:test';
 import type { TLSSocket } from 'node:tls';
 import type { Locator, Page } from 'playwright-core';
 import { type AdminClient, createAdminClient } from '#node/admin/client/admin-client.ts';
-import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { MessagePage } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { WebmailServerRow } from '#node/admin/features/partners/webmail/webmail-service.ts';
 import type { ServerList } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import type { SetupPlan } from '#node/admin/features/system/setup/setup-types.ts';
@@ -217,7 +217,8 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     const mail = { from: 'eve@client.example', to: [DOCTOR], mail: 'Subject: Spam\r\n\r\nHello\r\n' };
     await cli('--config', join(gateway.folder, 'sealgate.yaml'))('status');
     await assert.rejects(submit(25, { ...mail, localAddress: STRANGER }), /\b5\d\d\b/);
-    const rejected = async () => (await admin.query<MailPage>('mails.list', { rejected: 'only' })).rejections;
+    const rejected = async () =>
+      (await admin.query<MessagePage>('mails.list', { rejected: 'only' })).rejections;
     await when(async () => (await rejected())?.length !== 0);
     assert.deepEqual(
       (await rejected())?.map(({ peer }) => peer),

@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import type { UndecidedAuthority } from '#node/admin/features/pki/authorities/authorities-service.ts';
+import type { PendingCa } from '#node/admin/features/pki/authorities/authorities-service.ts';
 import { openJournal } from '#node/admin/features/pki/imports/import-journal.ts';
 import { opensslCa } from '#test/support/gateway/openssl-ca.ts';
 import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
@@ -33,7 +33,7 @@ describe('the key store', () => {
     await sendSignedToAnna(web, authority, 'referat-vier.grundsatzfragen@verwaltung.example');
     const { id } = await eventually(
       'no CA was seen',
-      async () => (await web.admin.query<UndecidedAuthority[]>('authorities.undecided'))[0],
+      async () => (await web.admin.query<PendingCa[]>('authorities.undecided'))[0],
     );
     await page.goto(`${web.url}/certificates/trusted`);
     const row = page

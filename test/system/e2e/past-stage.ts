@@ -17,7 +17,9 @@ import { changeEverything, type Hands, PAUL, prepare, type Things, WAIT_MS } fro
 import { type Answers, answersOf, headOf } from './past-queries.ts';
 
 /** Each of these calls records an event itself. */
-const EXPORTS = procedureNames(({ past, discloses }) => past === true && discloses !== 'nothing');
+const EXPORTS = procedureNames(
+  ({ supportsPastView, discloses }) => supportsPastView === true && discloses !== 'nothing',
+);
 const OTHERS = [...PAST_PROCEDURES].filter((name) => !EXPORTS.includes(name));
 
 interface Seen {

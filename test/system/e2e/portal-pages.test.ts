@@ -39,7 +39,7 @@ const reply: LinkState = {
   sender: 'doctor@clinic.example',
   username: 'patient@mail.example (PDF)',
   isNumeric: false,
-  codes: [],
+  codeMethods: [],
   charactersMin: 12,
   chosenAtMs: null,
 };
@@ -61,7 +61,7 @@ const backend: PortalBackend = {
   view: async ({ session }) => (session === '' ? { kind: 'ended' } : view),
   changePassword: async () => registered,
   setLanguage: async () => {},
-  earlier: async () => [{ atMs: 1_770_000_000_000, attachments: 2, sizeBytes: 2_000_000 }],
+  listReplies: async () => [{ atMs: 1_770_000_000_000, attachments: 2, sizeBytes: 2_000_000 }],
   signOut: async () => ({ kind: 'ended' }),
   submit: async () => ({ kind: 'sent' }),
 };

@@ -38,7 +38,7 @@ const backend: PortalBackend = {
     sender: '',
     username: '',
     isNumeric: false,
-    codes: [],
+    codeMethods: [],
     charactersMin: 12,
     chosenAtMs: null,
   }),
@@ -52,7 +52,7 @@ const backend: PortalBackend = {
   view: async ({ session }) => sessions.get(session) ?? { kind: 'ended' },
   changePassword: async () => ({ kind: 'registered' }),
   setLanguage: async () => {},
-  earlier: async () => [],
+  listReplies: async () => [],
   signOut: async ({ session }) => {
     sessions.delete(session);
     return { kind: 'ended' };

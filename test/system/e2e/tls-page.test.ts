@@ -26,7 +26,7 @@ const RECORDS: Readonly<Record<string, readonly unknown[]>> = {
 async function traceFailedSession({ layout, deps }: RunningWeb): Promise<void> {
   const statistics = openTlsStatistics(layout, Date.now, deps.log);
   const server = { domain: 'partner.example', host: 'mx1.partner.example', address: '192.0.2.1' };
-  statistics.record({ ...server, requirement: { kind: 'none' }, fault: 'CERT_HAS_EXPIRED' });
+  statistics.record({ ...server, requirement: { kind: 'none' }, failureCode: 'CERT_HAS_EXPIRED' });
   await statistics.stop();
 }
 
@@ -44,7 +44,7 @@ function receiveReport({ layout }: RunningWeb, organisation: string): void {
   const octets = toOctets(Buffer.from(`Content-Type: multipart/report; boundary=b\r\n\r\n${parts}`));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
-  const message = { entity: parsed.mail, octets, header: { session: { zone: 'outside' } } };
+  const message = { entity: parsed.value, octets, header: { session: { zone: 'outside' } } };
   storeTlsReport(message as ClassifiedMail, layout, Date.now());
 }
 
@@ -55,7 +55,7 @@ describe('the outgoing TLS page', () => {
     const { web } = stage;
     await traceFailedSession(web);
     receiveReport(web, 'Google Inc.');
-    web.network.secureRecords = async ({ name, type }) => ({
+    web.network.resolveSecureRecords = async ({ name, type }) => ({
       kind: 'ok',
       records: RECORDS[`${type} ${name}`] ?? [],
       isSecure: true,

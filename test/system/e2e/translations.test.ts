@@ -13,7 +13,7 @@ import { describePlan } from '#node/admin/features/policy/rules/result-text.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
 import { listProcedures } from '#node/admin/server/api/access-rules.ts';
 import { describeChange } from '#node/admin/server/api/change-text.ts';
-import { exposedAction } from '#node/admin/server/api/procedure-meta.ts';
+import { guardedAction } from '#node/admin/server/api/procedure-meta.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { adminTexts } from '#test/support/admin-texts.ts';
 import { listEventSchemas } from '#test/support/domain/event-schemas.ts';
@@ -83,7 +83,7 @@ describe('the admin UI texts', () => {
         ? [...Object.keys(schema.properties ?? {}), ...Object.values(schema).flatMap(fieldsIn)]
         : [];
     const labels = listProcedures(adminRouter)
-      .filter((procedure) => procedure.input && (exposedAction(procedure) || procedure.weakens))
+      .filter((procedure) => procedure.input && (guardedAction(procedure) || procedure.weakensSecurity))
       .flatMap(({ input }) => fieldsIn(z.toJSONSchema(input, { io: 'input', unrepresentable: 'any' })))
       .map(
         (name) =>

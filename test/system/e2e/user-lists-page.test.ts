@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { DirectoryChanges, DirectorySearch, DirectoryServer } from '#node/platform/fetch/port.ts';
+import type { DirectoryModifyRequest, DirectorySearch, DirectoryServer } from '#node/platform/fetch/port.ts';
 import { LDAP_ADMIN, LDAP_BASE, type Slapd, startSlapd, userLdif } from '#test/support/gateway/slapd.ts';
 import {
   ANNA,
@@ -38,9 +38,9 @@ before(async () => {
   slapd.add(
     `dn: cn=Staff,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Staff\nmember: cn=Anna,${LDAP_BASE}\n`,
   );
-  const { searchDirectory, changeDirectory } = web.network;
+  const { searchDirectory, modifyDirectory } = web.network;
   web.network.searchDirectory = (request) => searchDirectory(viaSlapd(request));
-  web.network.changeDirectory = (request) => changeDirectory(viaSlapd(request));
+  web.network.modifyDirectory = (request) => modifyDirectory(viaSlapd(request));
   await addUsers(web);
   await web.admin.mutate('people.enroll', { address: BERT, name: 'Bert' });
   await addSmimeKeys(web, ANNA);
@@ -134,13 +134,13 @@ describe('the lists on the Users page', () => {
 
   it('can come from a server that is queried once, and to which certificates can be published', async (t) => {
     const { page, web } = stage;
-    const { searchDirectory, changeDirectory } = web.network;
+    const { searchDirectory, modifyDirectory } = web.network;
     t.mock.method(web.network, 'searchDirectory', async (request: DirectorySearch) => ({
       ...(await searchDirectory(request)),
       skippedReferrals: ['dc2.example.org'],
     }));
-    t.mock.method(web.network, 'changeDirectory', async (request: DirectoryChanges) => {
-      await changeDirectory({
+    t.mock.method(web.network, 'modifyDirectory', async (request: DirectoryModifyRequest) => {
+      await modifyDirectory({
         ...request,
         changes: request.changes.filter(({ dn }) => dn.startsWith('cn=Anna')),
       });

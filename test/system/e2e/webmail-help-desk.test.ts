@@ -9,7 +9,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import type { MailPage, MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { MessagePage, MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
 import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
 import { accessible, fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';
@@ -70,7 +70,7 @@ describe('the help desk and a patient without her link', () => {
       .map(({ text }) => decodeQuotedPrintable(text))
       .filter((text) => pattern.test(text));
   const rowsOf = async (filter: object) =>
-    (await stage.gateway.admin.query<MailPage>('mails.list', filter)).rows;
+    (await stage.gateway.admin.query<MessagePage>('mails.list', filter)).rows;
   const traceOf = async (spoolId: string) =>
     (await stage.gateway.admin.query<MessageTraceResult>('mails.get', { spoolId })).mail ??
     assert.fail(spoolId);

@@ -193,7 +193,7 @@ describe('an erasure', () => {
     ];
     let asked = 0;
     for (const procedure of ADMIN_PROCEDURES)
-      for (const given of 'past' in procedure ? inputs : []) {
+      for (const given of 'supportsPastView' in procedure ? inputs : []) {
         const { name, input } = procedure;
         if (!(input ? input.safeParse(given).success : given === undefined)) continue;
         const response = await query(name, given).catch((error: Error) => error.message);

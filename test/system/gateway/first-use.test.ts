@@ -9,7 +9,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
-import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+import type { MessageTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { Conflict, ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { FirstUseKey } from '#node/admin/features/pki/certificates/first-use.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
@@ -90,9 +90,9 @@ async function receive(from: string, compose: Compose, signingDomain: string | n
   await submit(gateway.outsidePort, { from, to: [alice], mail });
   const { text } = await gateway.arrival(alice, (message) => message.text.includes(` ${subject}\r\n`));
   const spoolId = /with E?SMTP\w*\s+id\s+([^\s;]+)/.exec(text)?.[1];
-  let decision: MailTrace['decision'] | undefined;
+  let decision: MessageTrace['decision'] | undefined;
   await eventually(async () => {
-    const found = await gateway.admin.query<{ mail: MailTrace | null }>('mails.get', { spoolId });
+    const found = await gateway.admin.query<{ mail: MessageTrace | null }>('mails.get', { spoolId });
     decision = found.mail?.decision;
     return Boolean(decision);
   });

@@ -10,7 +10,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-service.ts';
-import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+import type { MessageTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { type DkimStage, DOMAIN, dkimStage, publishRules, RULES } from '#test/support/gateway/dkim-stage.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';
@@ -101,7 +101,7 @@ describe('incoming mail', () => {
     assert.deepEqual(resultsIn(mail), { dkim: 'pass', spf: 'pass', dmarc: 'pass', arc: 'none' });
     assert.equal(seal(mail), 'pass');
     const spoolId = /\sid (\S+?);?\r$/m.exec(mail)?.[1];
-    const { mail: traced } = await stage.gateway.admin.query<{ mail: MailTrace | null }>('mails.get', {
+    const { mail: traced } = await stage.gateway.admin.query<{ mail: MessageTrace | null }>('mails.get', {
       spoolId,
     });
     assert.deepEqual(traced?.decision?.checks, { dkim: 'pass', spf: 'pass', dmarc: 'pass', arc: 'none' });

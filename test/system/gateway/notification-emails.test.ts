@@ -151,7 +151,7 @@ describe('the emails of a branded mail domain', () => {
     const email = await emailFor('pia@client.example', 'with openpgp');
     const parsed = parseMime(toOctets(email.raw));
     assert.ok(parsed.kind === 'continue');
-    const [content, signature] = parsed.mail.children;
+    const [content, signature] = parsed.value.children;
     assert.ok(content && signature);
     const gnupg = gnupgPartner('pia@client.example');
     try {

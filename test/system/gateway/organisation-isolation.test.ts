@@ -7,7 +7,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import type { MailPage, MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { MessagePage, MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
 import { gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
 import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
@@ -122,7 +122,7 @@ async function rulesFor(from: string, to: string[], ...clients: WebClient[]): Pr
   });
   const ruleFor = (client: WebClient) =>
     eventually(async () => {
-      const [row] = (await good<MailPage>(client, 'mails.list', { sinceMs, from })).rows;
+      const [row] = (await good<MessagePage>(client, 'mails.list', { sinceMs, from })).rows;
       const story = row && (await good<MessageTraceResult>(client, 'mails.get', { spoolId: row.spoolId }));
       return story?.mail?.decision?.recipients[0]?.rule;
     });

@@ -9,7 +9,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type AdminClient, type CommandFailed, createAdminClient } from '#node/admin/client/admin-client.ts';
 import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-service.ts';
-import type { MailPage, MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { MessagePage, MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { DraftComparison, RuleHits } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
@@ -92,7 +92,7 @@ before(async () => {
 after(() => gateway?.remove());
 
 const storyOf = async (admin: AdminClient, subject: string) => {
-  const { rows } = await admin.query<MailPage>('mails.list', {});
+  const { rows } = await admin.query<MessagePage>('mails.list', {});
   const stories: MessageTraceResult[] = [];
   // Sequentially, because many concurrent sign-ins are throttled as password guessing.
   for (const { spoolId } of rows)
@@ -155,7 +155,7 @@ describe('two organisations on one gateway', () => {
       [['town in', 'town']],
     );
     assert.doesNotMatch(JSON.stringify(seen), /hospital\.example|hospital in/);
-    const found = await town.query<MailPage>('mails.list', { search: nurse });
+    const found = await town.query<MessagePage>('mails.list', { search: nurse });
     assert.deepEqual(found.rows, [], 'a search tells nothing about who else got it');
   });
 

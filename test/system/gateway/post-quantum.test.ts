@@ -9,7 +9,7 @@ import { after, before, describe, it } from 'node:test';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
-import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import { decryptEnvelopedData } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { signDetached } from '#node/formats/crypto/cms/sign.ts';
 import type { SignerReport } from '#node/formats/crypto/cms/verify-signer.ts';
@@ -143,7 +143,7 @@ describe('mail with post-quantum keys', () => {
 });
 
 function encryptedMail(to: string, certificate: X509Certificate, content: Buffer): string {
-  const recipients = [{ certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' } as const];
+  const recipients = [{ certificate, transport: 'rsa-pkcs1', identifierType: 'issuer-and-serial' } as const];
   const cms = toBuffer(createEnvelope(chunkedContent(content), { recipients, algorithm: 'aes-256-gcm' }));
   return (
     `From: ${bob}\r\nTo: ${to}\r\nSubject: quantum\r\nMIME-Version: 1.0\r\n` +
@@ -158,7 +158,7 @@ async function readByBob(words: string, from = alice): Promise<{ signer: SignerR
   await submit(gateway.insidePort, { from, to: [bob], mail });
   const { text } = await gateway.arrival(bob, (message) => gateway.delivered.indexOf(message) >= before);
   const never = () => Promise.reject(new Error('not asked for'));
-  const report = await openEnvelope({
+  const report = await decryptEnvelopedData({
     cms: () => [Buffer.from(text.slice(text.indexOf('\r\n\r\n')), 'base64')],
     keys: [{ keyId: 'bob', certificate: ofBob.certificate }],
     port: {

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
-import type { UndecidedAuthority } from '#node/admin/features/pki/authorities/authorities-service.ts';
+import type { PendingCa } from '#node/admin/features/pki/authorities/authorities-service.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
 import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
@@ -133,8 +133,7 @@ describe('a key file attached by an external sender', () => {
 });
 
 describe('a CA that arrived with signed mail', () => {
-  const undecided = (): Promise<readonly UndecidedAuthority[]> =>
-    gateway.admin.query('authorities.undecided');
+  const undecided = (): Promise<readonly PendingCa[]> => gateway.admin.query('authorities.undecided');
 
   async function signed(by: OpensslCa, subject: string): Promise<string> {
     const mail = by.signedMail({ by: 'paul', from: paul, to: alice, subject });
@@ -143,8 +142,8 @@ describe('a CA that arrived with signed mail', () => {
   }
 
   /** What the administrator sees of the CA once this many messages have arrived. */
-  async function seen(name: string, mails: number): Promise<UndecidedAuthority> {
-    let found: UndecidedAuthority[] = [];
+  async function seen(name: string, mails: number): Promise<PendingCa> {
+    let found: PendingCa[] = [];
     await until(
       async () => {
         found = (await undecided()).filter((row) => row.name === name);
@@ -154,7 +153,7 @@ describe('a CA that arrived with signed mail', () => {
       () => `${JSON.stringify(found)}\n${gateway.output()}`,
     );
     assert.equal(found.length, 1);
-    return found[0] as UndecidedAuthority;
+    return found[0] as PendingCa;
   }
 
   it('is offered to the administrator once, and takes effect only when trusted', async () => {

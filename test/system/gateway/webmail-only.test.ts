@@ -89,7 +89,7 @@ describe('webmail-only mode', async () => {
 
   it('deletes a built-in server with its gateway, since it is paired with that gateway', () => {
     const layout = dataLayout(join(folder, 'demo'));
-    for (const path of [layout.keys, layout.webmail, dirname(layout.webmailOffer)])
+    for (const path of [layout.keys, layout.webmail, dirname(layout.webmailPairingOffer)])
       mkdirSync(path, { recursive: true });
     offerPairing(layout, openPairing(layout.webmail, Date.now), {
       fingerprint: 'a'.repeat(64),

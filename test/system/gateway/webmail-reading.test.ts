@@ -8,7 +8,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
-import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+import type { MessageTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import { decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
 import { extractPdf, extractText, pdfPartner } from '#test/support/gateway/pdf-partner.ts';
 import { submit } from '#test/support/gateway/submit.ts';
@@ -181,7 +181,7 @@ describe('a message with large files', () => {
     assert.notEqual(itemIn(shown), itemIn(forLea.text));
     const [spoolId = ''] = /[\w-]+\.\d+\.[0-9A-Z]{26}/.exec(reply) ?? assert.fail(reply);
     const deliveries = async (): Promise<string[][]> => {
-      const { mail: traced } = await stage.gateway.admin.query<{ mail: MailTrace | null }>('mails.get', {
+      const { mail: traced } = await stage.gateway.admin.query<{ mail: MessageTrace | null }>('mails.get', {
         spoolId,
       });
       return (

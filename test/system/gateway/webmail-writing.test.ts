@@ -98,7 +98,7 @@ describe('writing in webmail', () => {
     const octets = toOctets(Buffer.from(text, 'latin1'));
     const parsed = parseMime(octets);
     assert.ok(parsed.kind === 'continue');
-    const files = listAttachments(parsed.mail).map(
+    const files = listAttachments(parsed.value).map(
       ({ name, entity }) => [name, Buffer.concat([...decodedBody(octets, entity)])] as const,
     );
     assert.deepEqual(Object.fromEntries(files), photos);

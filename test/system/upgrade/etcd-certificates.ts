@@ -9,9 +9,9 @@ import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { vaultKey } from '#consensus/level-keys.ts';
 import { decodeSideEntry } from '#consensus/side-entry.ts';
-import { issuingAuthorityName } from '#node/cluster/membership/authorities/issue-certificates.ts';
+import { issuingCaName } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import {
-  authorityFile,
+  caCertificateFile,
   certificateFile,
   keyFile,
 } from '#node/cluster/membership/authorities/node-certificates.ts';
@@ -36,16 +36,16 @@ export async function extendEtcdCertificates(configs: readonly string[], scratch
   const keyOf = (name: string): string => join(scratch, `${name}.key`);
   const caOf = (name: string): string => join(scratch, `${name}.crt`);
   for (const name of AUTHORITIES) {
-    const file = authorityFile(layouts[0]!.cluster, name);
+    const file = caCertificateFile(layouts[0]!.cluster, name);
     x509(['-in', file, '-key', keyOf(name), '-days', DAYS, '-out', caOf(name)]);
   }
   for (const { cluster } of layouts)
     for (const name of CERTIFICATES) {
       const file = certificateFile(cluster, name);
-      const issuer = issuingAuthorityName(name);
+      const issuer = issuingCaName(name);
       if (!existsSync(file)) continue; // Only voters have all of them.
       const request = x509(['-x509toreq', '-in', file, '-key', keyFile(cluster, name), ...SAME_EXTENSIONS]);
-      const signer = ['-CA', authorityFile(cluster, issuer), '-CAkey', keyOf(issuer)];
+      const signer = ['-CA', caCertificateFile(cluster, issuer), '-CAkey', keyOf(issuer)];
       x509(['-req', ...signer, ...SAME_EXTENSIONS, '-days', DAYS, '-out', file], request);
     }
   // A gateway rewrites its CA files from the log, so etcd is pointed at the reissued ones. The last option counts.

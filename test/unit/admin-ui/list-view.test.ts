@@ -73,10 +73,10 @@ describe('a list that is too long for one file', () => {
   it('continues in the next file, and each file says what it omits', async () => {
     const ask = async (next: string | null) => {
       const n = Number(next);
-      return { rows: [n], next: n < 4 ? String(n + 1) : null, gaps: n < 2 ? ['gw-2 is silent'] : [] };
+      return { rows: [n], next: n < 4 ? String(n + 1) : null, warnings: n < 2 ? ['gw-2 is silent'] : [] };
     };
     const { fetchRest, ...first } = await fetchByCursor(ask, 3);
-    assert.deepEqual(first, { rows: [0, 1, 2], gaps: ['gw-2 is silent'] });
-    assert.deepEqual(await fetchRest?.(), { rows: [3, 4], gaps: [] });
+    assert.deepEqual(first, { rows: [0, 1, 2], warnings: ['gw-2 is silent'] });
+    assert.deepEqual(await fetchRest?.(), { rows: [3, 4], warnings: [] });
   });
 });

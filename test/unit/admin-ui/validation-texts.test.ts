@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { readRuleSource } from '#node/admin/features/policy/rules/rule-source.ts';
 import { textFileInput } from '#node/admin/server/api/file-input.ts';
 import { toInvalidField } from '#node/admin/server/api/invalid-field.ts';
-import { line, reason } from '#node/admin/server/api/trpc.ts';
+import { reason, singleLineString } from '#node/admin/server/api/trpc.ts';
 import { trustedCasInput } from '#node/admin/server/api/trusted-authorities.ts';
 import { adminTexts } from '#test/support/admin-texts.ts';
 import { problemText } from '../../../admin-ui/src/api/reasons.ts';
@@ -54,7 +54,7 @@ it('translates the errors of a field', async () => {
   const textFor = (schema: z.ZodType, value: unknown): string =>
     invalidText(toInvalidField(schema.safeParse(value).error!.issues[0]!), t);
   assert.equal(textFor(reason, 'a'), 'Geben Sie einen Grund mit mindestens 3 Zeichen ein.');
-  assert.equal(textFor(line(9), 'a\nb'), 'Zeilenumbrüche und Steuerzeichen sind nicht erlaubt.');
+  assert.equal(textFor(singleLineString(9), 'a\nb'), 'Zeilenumbrüche und Steuerzeichen sind nicht erlaubt.');
   assert.equal(textFor(z.number().max(65_535), 70_000), 'Der Höchstwert ist 65535.');
   assert.equal(textFor(z.number().positive(), 0), 'Der Wert muss größer als 0 sein.');
   assert.equal(textFor(z.int(), 1.5), 'Geben Sie eine ganze Zahl ein.');

@@ -67,7 +67,7 @@ function yamlValue(yaml: string): unknown {
 export async function decide({ book, words }: Example): Promise<{ rule: string | null; told: string }> {
   const read = parseRuleSet({ version: 1, ...book });
   if ('problems' in read) throw new Error(JSON.stringify(read.problems));
-  const candidate = { owner: null, book: read.ruleSet };
+  const candidate = { owner: null, ruleSet: read.ruleSet };
   let decisions: readonly DryRunDecision[] = [];
   async function respond(_procedure: string, { mail }: { mail: DryRunMail }) {
     const end = await dryRunMessage({ mail, candidate, hostname: 'gateway', atMs: Date.now() }, ask);

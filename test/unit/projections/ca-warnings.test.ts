@@ -1,16 +1,14 @@
 /** Early warnings to operators about expiring CRLs and CAs. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ActiveAuthority } from '#projections/authorities.ts';
+import type { ActiveCa } from '#projections/authorities.ts';
 import { listCaWarnings } from '#projections/authorities.ts';
 
 const DAY = 86_400_000;
 const NOW = 1_000 * DAY;
 
-function codes(
-  ...all: (Partial<ActiveAuthority> & { ends?: number; list?: number; below?: true })[]
-): string[] {
-  const authorities = all.map(({ ends = 5000, list = 6, below, ...state }, index): ActiveAuthority => {
+function codes(...all: (Partial<ActiveCa> & { ends?: number; list?: number; below?: true })[]): string[] {
+  const authorities = all.map(({ ends = 5000, list = 6, below, ...state }, index): ActiveCa => {
     const facts = {
       authorityId: `a${index}`,
       keyId: 'k',
@@ -24,7 +22,7 @@ function codes(
     const crl = { number: 1, thisUpdate: NOW, nextUpdate: NOW + list * DAY, der: '' };
     return { status: 'active', facts, revoked: null, crl, crlIsDue: false, ...state };
   });
-  return listCaWarnings({ authorities: () => authorities }, NOW).map((c) => `${c.name} ${c.code}`);
+  return listCaWarnings({ listActive: () => authorities }, NOW).map((c) => `${c.name} ${c.code}`);
 }
 
 describe("warnings about the gateway's own CAs", () => {
@@ -35,7 +33,7 @@ describe("warnings about the gateway's own CAs", () => {
     assert.deepEqual(codes({ list: 1 }), ['CN=0 authority-list-ending']);
   });
   it('appear a month ahead if the key is kept offline, and when its CRL lacks a revocation', () => {
-    const away = { keyIsAway: true } as const;
+    const away = { isKeyOffline: true } as const;
     assert.deepEqual(codes({ ...away, list: 31 }), []);
     assert.deepEqual(codes({ ...away, list: 29 }), ['CN=0 authority-list-ending']);
     assert.deepEqual(codes({ ...away, list: 200, crlIsDue: true }), ['CN=0 authority-list-incomplete']);

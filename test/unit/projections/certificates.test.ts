@@ -66,7 +66,7 @@ describe('the certificates', () => {
       certificateImported('ca', { usages: ['ca'], addresses: [] }),
       certificateImported('leaf'),
     );
-    assert.deepEqual(idsOf(rows.authorities()), ['ca']);
+    assert.deepEqual(idsOf(rows.listCas()), ['ca']);
     assert.deepEqual(idsOf(rows.all()), ['ca', 'leaf']);
   });
 
@@ -79,7 +79,7 @@ describe('the certificates', () => {
     const rows = new CertificatesProjection(createMemoryTextStore());
     const seen = history.map((event) => {
       rows.apply(event);
-      return rows.authorities();
+      return rows.listCas();
     });
     assert.equal(seen[1], seen[0]);
     assert.deepEqual(

@@ -508,7 +508,7 @@ describe('the shape of a snapshot', () => {
       .digest('hex');
     assert.deepEqual(
       { format: READ_MODELS_FORMAT, shape },
-      { format: 48, shape: '92eb59680f3fc070d413509c953390985f630c655f98139539e1cc77784def27' },
+      { format: 48, shape: '70d28a73eb61424994b364a0a982b323d09fdaa41b49e10f54b8f6e82de0bfb2' },
     );
   });
 });

@@ -67,9 +67,9 @@ describe('the key ring of the log', () => {
 
   it('reports that a key known to a removed gateway is still in use, until it is replaced', () => {
     const gateways = fold(...history);
-    assert.equal(gateways.removedKeyIsKnown, true);
+    assert.equal(gateways.needsKeyRotation, true);
     const after = fold(...history, [95n, { type: 'ClusterKeyRotated', rotation: 'r', at: 3 }]);
-    assert.equal(after.removedKeyIsKnown, false);
+    assert.equal(after.needsKeyRotation, false);
   });
 
   it('is the same after a restore', () => {

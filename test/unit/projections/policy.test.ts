@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
-import { AuthoritiesProjection } from '#projections/authorities.ts';
+import { CaProjection } from '#projections/authorities.ts';
 import { PolicyProjection } from '#projections/policy.ts';
 import { recorded, type TestEvent } from '#test/support/projections/history.ts';
 
@@ -67,8 +67,8 @@ const authority: TestEvent = {
   },
 };
 
-function authorities(...testEvents: TestEvent[]): AuthoritiesProjection {
-  const state = new AuthoritiesProjection();
+function authorities(...testEvents: TestEvent[]): CaProjection {
+  const state = new CaProjection();
   for (const event of recorded(...testEvents)) state.apply(event);
   return state;
 }
@@ -94,7 +94,7 @@ describe('trust anchors and CAs', () => {
         event: { type: 'CrlIssued', number: 1, thisUpdate: 30, nextUpdate: 40, der: 'MAA', at: 30 },
       },
     );
-    const [ours] = [...state.authorities()];
+    const [ours] = [...state.listActive()];
     assert.equal(ours?.revoked?.entry.serial, '01');
     assert.equal(ours?.crl?.number, 1);
     assert.equal(ours?.crlIsDue, false);

@@ -164,7 +164,7 @@ function replayed(events: readonly RecordedEvent[], onto = new ReadModels()): Re
 const answers = (models: ReadModels): unknown => ({
   saved: models.save(),
   certificates: [...models.certificates.all()],
-  authorityCertificates: models.certificates.authorities(),
+  authorityCertificates: models.certificates.listCas(),
   byAddress: ['a@x.example', 'b@x.example', 'c@y.example'].map((address) => [
     models.certificates.listByAddress(address),
     models.partnerKeys.listByAddress(address),
@@ -173,8 +173,8 @@ const answers = (models: ReadModels): unknown => ({
   ]),
   people: [...models.users.listEnrolledUsers()],
   domains: [...models.users.domains()],
-  authorities: [...models.authorities.authorities()],
-  anchors: [...models.authorities.anchors()],
+  authorities: [...models.cas.listActive()],
+  anchors: [...models.cas.anchors()],
   operators: [...models.operators.all()],
   partners: [...models.partners.all()],
 });
@@ -235,6 +235,6 @@ describe('the read models', () => {
     replayed(recorded(created, ...revoked), models);
     const restored = new ReadModels();
     restored.restore(deserialize(serialize(models.save())) as ReturnType<ReadModels['save']>);
-    assert.equal([...restored.authorities.authorities()][0]?.revoked?.entry.serial, (lines - 1).toString(16));
+    assert.equal([...restored.cas.listActive()][0]?.revoked?.entry.serial, (lines - 1).toString(16));
   });
 });

@@ -23,11 +23,11 @@ export function ContentProtectionCard({ recommendOnly = false }: { recommendOnly
   );
   const [pendingAction, setPendingAction] = useState<'turnOn' | 'turnOff' | null>(null);
   if (!policy || (recommendOnly && policy.protectsContent)) return null;
-  const isOn = policy.protectsContent;
+  const isEnabled = policy.protectsContent;
   const canToggle = can('approvals.setProtection');
   // `persons` counts the operators who may perform each action.
   const lacksSecondApprover = (policy.persons['change-operators'] ?? 0) < 2;
-  const action = isOn ? 'turnOff' : 'turnOn';
+  const action = isEnabled ? 'turnOff' : 'turnOn';
 
   const save = async (reason: string): Promise<void> => {
     try {
@@ -42,13 +42,13 @@ export function ContentProtectionCard({ recommendOnly = false }: { recommendOnly
     <Surface title={t('contentProtection.title')}>
       <Stack gap="sm">
         <Group>
-          <StatusBadge tone={isOn ? 'good' : 'warn'}>
-            {t(isOn ? 'contentProtection.on' : 'contentProtection.off')}
+          <StatusBadge tone={isEnabled ? 'good' : 'warn'}>
+            {t(isEnabled ? 'contentProtection.on' : 'contentProtection.off')}
           </StatusBadge>
         </Group>
-        <BodyText>{t(isOn ? 'contentProtection.isOn' : 'contentProtection.isOff')}</BodyText>
-        {lacksSecondApprover && isOn && <Notice tone="warn">{t('contentProtection.leftAlone')}</Notice>}
-        {lacksSecondApprover && !isOn && canToggle && (
+        <BodyText>{t(isEnabled ? 'contentProtection.isOn' : 'contentProtection.isOff')}</BodyText>
+        {lacksSecondApprover && isEnabled && <Notice tone="warn">{t('contentProtection.leftAlone')}</Notice>}
+        {lacksSecondApprover && !isEnabled && canToggle && (
           <Notice tone="calm">
             {t('contentProtection.alone')}{' '}
             <TextLink size="sm" underline="always" to="/operators">
@@ -58,7 +58,7 @@ export function ContentProtectionCard({ recommendOnly = false }: { recommendOnly
         )}
         {canToggle && !lacksSecondApprover && (
           <Group>
-            <Button variant={isOn ? 'default' : 'filled'} onClick={() => setPendingAction(action)}>
+            <Button variant={isEnabled ? 'default' : 'filled'} onClick={() => setPendingAction(action)}>
               {t(`contentProtection.${action}.action`)}
             </Button>
           </Group>

@@ -12,7 +12,7 @@ import { Caption, ItemTitle, LongText, StatusBadge, type Tone } from '#ui/compon
 import { formatFingerprint, formatValidity } from './certificate-text.ts';
 import { noteText } from './note-text.ts';
 import { TrustButton } from './trust-button.tsx';
-import { useMayChange } from './use-may-change.ts';
+import { useCanChangeCertificate } from './use-can-change-certificate.ts';
 
 export const OUTCOME_TONES: Record<ImportReport['entries'][number]['outcome'], Tone> = {
   new: 'calm',
@@ -49,7 +49,7 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
               </LongText>
               {entry.about && <EntryDetails details={entry.about} />}
               {entry.what === 'authority' ? (
-                <AuthorityNote entry={entry} />
+                <CaNote entry={entry} />
               ) : (
                 entry.note !== '' && <Caption long>{noteText(entry, t)}</Caption>
               )}
@@ -65,10 +65,10 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
 }
 
 /** Offers to trust an imported CA. Once it is trusted, the note of the import is out of date. */
-function AuthorityNote({ entry: { id, name, note, noteCode } }: { entry: ImportReport['entries'][number] }) {
+function CaNote({ entry: { id, name, note, noteCode } }: { entry: ImportReport['entries'][number] }) {
   const { t } = useTranslation();
   const can = useCan();
-  const mayChange = useMayChange();
+  const mayChange = useCanChangeCertificate();
   const { data } = useQuery(
     trpc.authorities.private.queryOptions(undefined, { enabled: can('authorities.private') }),
   );

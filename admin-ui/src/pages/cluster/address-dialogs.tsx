@@ -35,7 +35,7 @@ interface CheckAndSaveProps extends ChangeProps {
 /** Allows saving only after the change has been checked on all gateways. */
 function CheckAndSaveDialog({ texts, request, children, onClose, onChanged }: CheckAndSaveProps) {
   const { t } = useTranslation();
-  const followChange = useTrackSettingsChange();
+  const trackChange = useTrackSettingsChange();
   const key = JSON.stringify(request);
   const check = useAction(async () => ({ key, warnings: await api.serviceAddress.check.mutate(request) }));
   const warnings = check.data?.key === key ? check.data.warnings : null;
@@ -48,7 +48,7 @@ function CheckAndSaveDialog({ texts, request, children, onClose, onChanged }: Ch
       onConfirm={(reason) =>
         api.serviceAddress.set
           .mutate({ ...request, reason })
-          .then(followChange)
+          .then(trackChange)
           .then(onChanged)
       }
       invalidates={CLUSTER_QUERIES}
@@ -128,13 +128,13 @@ export function GatewayAddressDialog({
 
 export function RemoveAddressDialog({ onClose, onChanged }: ChangeProps) {
   const { t } = useTranslation();
-  const followChange = useTrackSettingsChange();
+  const trackChange = useTrackSettingsChange();
   return (
     <ReasonDialog
       needsReason={false}
       {...dialogTexts(t, 'serviceAddress.remove')}
       onClose={onClose}
-      onConfirm={(reason) => api.serviceAddress.remove.mutate({ reason }).then(followChange).then(onChanged)}
+      onConfirm={(reason) => api.serviceAddress.remove.mutate({ reason }).then(trackChange).then(onChanged)}
       invalidates={CLUSTER_QUERIES}
     />
   );

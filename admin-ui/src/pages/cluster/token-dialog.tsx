@@ -18,7 +18,7 @@ type TokenRole = NonNullable<TokenRequest['role']>;
 
 const ROLES = INPUTS.cluster.token.role;
 
-const CUT_OFF_CHOICES = ['later', 'accept', 'defer'] as const;
+const PARTITION_POLICY_OPTIONS = ['later', 'accept', 'defer'] as const;
 const SHADOW_MODES = { accept: 'prefer', defer: 'require' } as const;
 
 /** `needsCutOffChoice` is true until an operator has chosen how an isolated site handles mail. */
@@ -26,7 +26,7 @@ export function TokenDialog({ needsCutOffChoice, onClose }: { needsCutOffChoice:
   const { t } = useTranslation();
   const form = useForm({
     role: 'auto' as TokenRole,
-    whenCutOff: 'later' as (typeof CUT_OFF_CHOICES)[number],
+    whenCutOff: 'later' as (typeof PARTITION_POLICY_OPTIONS)[number],
     reason: '',
   });
   const { role, whenCutOff, reason } = form.values;
@@ -76,7 +76,7 @@ export function TokenDialog({ needsCutOffChoice, onClose }: { needsCutOffChoice:
           {...form.field('whenCutOff')}
         >
           <Stack gap="xs" mt="xs">
-            {CUT_OFF_CHOICES.map((value) => (
+            {PARTITION_POLICY_OPTIONS.map((value) => (
               <Radio
                 key={value}
                 value={value}

@@ -34,7 +34,7 @@ export interface CursorPage<Row> {
   readonly next: string | null;
   /** The number of matches on all pages. A search of the traces does not know it. */
   readonly total?: number;
-  readonly gaps: readonly Gap[];
+  readonly warnings: readonly Gap[];
 }
 
 /** Warnings for unreachable gateways, and for those that returned only some rows. */
@@ -117,7 +117,7 @@ export function CursorTable<Row extends TrackedMessage>(props: CursorTableProps<
     const page = await fetchPage({ after, limit: EXPORT_BATCH_ROWS, isExport: true });
     return {
       ...page,
-      gaps: page.gaps.flatMap(({ title, text, isExportComplete }) =>
+      warnings: page.warnings.flatMap(({ title, text, isExportComplete }) =>
         isExportComplete ? [] : `${title}. ${text}`,
       ),
     };
@@ -141,13 +141,13 @@ export function CursorTable<Row extends TrackedMessage>(props: CursorTableProps<
   );
   return (
     <QueryResult query={query}>
-      {({ rows, next, total, gaps }) => {
+      {({ rows, next, total, warnings }) => {
         const isPaginated = next !== null || cursors.length > 0;
         const count = total ?? (isPaginated ? undefined : rows.length);
         const openRow = rows.find((row) => row.id === open);
         return (
           <>
-            <GapNotices gaps={gaps} />
+            <GapNotices gaps={warnings} />
             <div className="sg-wide-table" aria-busy={query.isPlaceholderData}>
               <Table
                 {...table}

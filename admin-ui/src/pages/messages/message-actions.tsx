@@ -22,7 +22,12 @@ import { formatNumber } from '#ui/components/format.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
 import { toast, toastError } from '#ui/components/toast.tsx';
 import { useForm } from '#ui/components/use-form.ts';
-import { actOnWaiting, FINDINGS, type MessageAction, type WaitingMessages } from './waiting-messages.ts';
+import {
+  applyMessageAction,
+  FINDINGS,
+  type MessageAction,
+  type WaitingMessages,
+} from './waiting-messages.ts';
 
 const NAMED_MESSAGES_MAX = 3;
 const AFFECTED_QUERIES = [trpc.mails, trpc.queue];
@@ -65,7 +70,7 @@ export function useMessageActions() {
     reason: string,
   ): Promise<void> {
     try {
-      await actOnWaiting(action, waiting, { reason, text: form.values.text.trim() }, t);
+      await applyMessageAction(action, waiting, { reason, text: form.values.text.trim() }, t);
       target.onDone?.();
     } finally {
       await invalidate(...AFFECTED_QUERIES);

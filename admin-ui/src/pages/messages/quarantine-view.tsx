@@ -61,7 +61,7 @@ export function QuarantineView() {
         status: 'quarantined',
       }),
     );
-    return { ...list, rows, gaps: gatewayGaps(list, t) };
+    return { ...list, rows, warnings: gatewayGaps(list, t) };
   });
   const commonColumns = messageColumns(t, pages.query.data?.rows);
   const columns: Column<Row>[] = [

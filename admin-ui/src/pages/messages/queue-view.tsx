@@ -66,7 +66,7 @@ export function QueueView() {
     });
     // `fresh` counts the queued messages that have not been read for this list yet.
     const unreadGap = { title: t('queue.freshTitle'), text: t('queue.fresh', { count: list.fresh }) };
-    return { ...list, rows, gaps: [...gatewayGaps(list, t), ...(list.fresh > 0 ? [unreadGap] : [])] };
+    return { ...list, rows, warnings: [...gatewayGaps(list, t), ...(list.fresh > 0 ? [unreadGap] : [])] };
   });
   const commonColumns = messageColumns(t);
   const columns: Column<Row>[] = [
@@ -129,7 +129,7 @@ export function QueueView() {
           <QueryResult query={pages.query}>
             {(list) => (
               <>
-                <GapNotices gaps={list.gaps} />
+                <GapNotices gaps={list.warnings} />
                 <QueueDomains
                   list={list}
                   empty={empty}

@@ -45,7 +45,9 @@ export function RecipientCard({ spoolId, trace, summary }: RecipientCardProps) {
       {trace.notices?.map((notice) => (
         <NoticeDetails key={`${notice.purpose} ${notice.atMs} ${notice.queueId}`} notice={notice} />
       ))}
-      {trace.mailbox && <WebmailStatus spoolId={spoolId} recipient={trace.recipient} marks={trace.mailbox} />}
+      {trace.mailbox && (
+        <WebmailStatus spoolId={spoolId} recipient={trace.recipient} mailboxEvents={trace.mailbox} />
+      )}
       <details className="sg-fold">
         <summary>{t('mail.why')}</summary>
         <List size="sm" type="ordered" spacing={2}>

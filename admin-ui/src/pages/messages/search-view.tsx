@@ -17,7 +17,7 @@ import { ActionButtons, queueActions, RowActions, useMessageActions } from './me
 import { describeRow, messageColumns, type TrackedMessage, toTrackedMessages } from './message-columns.tsx';
 import { ChoiceFilter, FilterBar, findChoice, parseTime, useTrackingUrl } from './message-filters.tsx';
 import { unreachableTexts } from './message-row.tsx';
-import { findWaiting, type MessageAction } from './waiting-messages.ts';
+import { findWaitingMessages, type MessageAction } from './waiting-messages.ts';
 
 const PAGE_ROWS = 50;
 const SORTED_PAGE_ROWS = 500; // The server sorts by time only. Other orders sort this many rows locally.
@@ -136,17 +136,17 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
     async ({ after, limit, isExport }) => {
       const page = await api.mails.list.query({ ...request, before: after, limit, isExport });
       const rows = toTrackedMessages(page, t, isOldestFirst);
-      const gaps = unreachableGaps(page, t);
+      const warnings = unreachableGaps(page, t);
       if (page.stoppedAtMs !== undefined && (isSorted || rows.length < limit)) {
         const topic = isSorted ? 'mails.sorted' : 'mails.stopped';
         const values = { count: rows.length, time: formatDateTime(page.stoppedAtMs) };
-        gaps.push({
+        warnings.push({
           title: t(`${topic}.title`, values),
           text: t(`${topic}.text`, values),
           isExportComplete: true,
         });
       }
-      return { rows, next: page.next, gaps };
+      return { rows, next: page.next, warnings };
     },
     isSorted ? SORTED_PAGE_ROWS : PAGE_ROWS,
   );
@@ -168,7 +168,7 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
   };
   const createTargetFinder = (rows: readonly TrackedMessage[]) => async (action: MessageAction) => {
     const ids = rows.filter((row) => availableActions(row).includes(action)).map(({ id }) => id);
-    const found = await findWaiting(action, ids, canUseQueue);
+    const found = await findWaitingMessages(action, ids, canUseQueue);
     return { ...found, skipped: found.skipped + rows.length - ids.length };
   };
   const hasActions =

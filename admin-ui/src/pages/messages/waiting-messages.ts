@@ -38,7 +38,7 @@ const appliesToQuarantine = (action: MessageAction): boolean =>
 const appliesToQueue = (action: MessageAction): boolean => action !== 'release' && action !== 'reprocess';
 
 /** Finds the messages in the quarantine and, if the operator has access to it, in the queue. */
-export async function findWaiting(
+export async function findWaitingMessages(
   action: MessageAction,
   spoolIds: readonly string[],
   canUseQueue: boolean,
@@ -88,7 +88,7 @@ function batchCalls(ids: readonly string[], call: (ids: string[]) => Promise<Res
 }
 
 /** If a call fails, the results of the earlier ones are still reported. */
-export async function actOnWaiting(
+export async function applyMessageAction(
   action: MessageAction,
   { quarantined: selected = [], queued = [], skipped: inapplicable = 0 }: WaitingMessages,
   input: { readonly reason: string; readonly text: string },

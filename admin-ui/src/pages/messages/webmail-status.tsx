@@ -18,19 +18,19 @@ import { useForm } from '#ui/components/use-form.ts';
 interface WebmailStatusProps {
   readonly spoolId: string;
   readonly recipient: string;
-  readonly marks: NonNullable<RecipientTrace['mailbox']>;
+  readonly mailboxEvents: NonNullable<RecipientTrace['mailbox']>;
 }
 
 const REMOVAL_EVENTS = ['ended', 'taken-back', 'was-gone', 'withdrawn'];
 
-export function WebmailStatus({ spoolId, recipient, marks }: WebmailStatusProps) {
+export function WebmailStatus({ spoolId, recipient, mailboxEvents }: WebmailStatusProps) {
   const { t } = useTranslation();
   const can = useCan();
   const [dialog, setDialog] = useState<'recall' | 'withdraw' | 'setExpiry' | null>(null);
   const form = useForm({ days: 7 });
-  const events = marks.filter(({ act }) => act !== 'expiry-set');
+  const events = mailboxEvents.filter(({ act }) => act !== 'expiry-set');
   const last = events.at(-1);
-  const untilMs = marks.findLast(({ act }) => act === 'expiry-set')?.untilMs;
+  const untilMs = mailboxEvents.findLast(({ act }) => act === 'expiry-set')?.untilMs;
   const isRemoved = events.some(({ act }) => REMOVAL_EVENTS.includes(act));
   const removal = events.every(({ act }) => act === 'announced') ? 'recall' : 'withdraw';
   const dialogProps = (name: NonNullable<typeof dialog>, topic: string) => ({

@@ -81,7 +81,8 @@ function describeSettings(ruleSet: RuleSet, t: TFunction): Map<string, readonly 
       contentNotices,
       stripAutomaticMessages,
     }).map(
-      ([topic, isOn]) => [`${t(`${topic}.title`)}: ${t(`${topic}.on`)}`, [t(isOn ? 'yes' : 'no')]] as const,
+      ([topic, isEnabled]) =>
+        [`${t(`${topic}.title`)}: ${t(`${topic}.on`)}`, [t(isEnabled ? 'yes' : 'no')]] as const,
     ),
     [t('conversations.exceptions'), ruleSet.conversationExceptions ?? []],
     [t('conversations.override'), [ruleSet.conversationOverride ?? t('conversations.noOverride')]],

@@ -51,8 +51,8 @@ export function ReportsPage() {
   const can = useCan();
   const search = route.useSearch();
   const navigate = route.useNavigate();
-  const by = search.by === 'internal' ? 'internal' : 'external';
-  const request = { month: search.month, by, organisation: search.organisation } as const;
+  const groupBy = search.by === 'internal' ? 'internal' : 'external';
+  const request = { month: search.month, by: groupBy, organisation: search.organisation } as const;
   const query = useQuery(
     trpc.reports.monthly.queryOptions(request, {
       placeholderData: keepPreviousData,
@@ -78,7 +78,7 @@ export function ReportsPage() {
                 <SelectField
                   label={t('reports.groupBy')}
                   data={['external', 'internal'].map((value) => ({ value, label: t(`reports.by.${value}`) }))}
-                  value={by}
+                  value={groupBy}
                   onChange={select('by')}
                 />
                 {can('organisations.list') && (

@@ -23,7 +23,7 @@ const SOURCES = [
   { name: 'webmail', requires: 'webmail.accounts' },
 ] as const;
 
-const domainOf = ({ address }: ExternalUserRow): string => address.slice(address.lastIndexOf('@') + 1);
+const getDomain = ({ address }: ExternalUserRow): string => address.slice(address.lastIndexOf('@') + 1);
 
 export function ExternalUsersPage() {
   const { t } = useTranslation();
@@ -60,8 +60,8 @@ export function ExternalUsersPage() {
           { label: t('list.address'), value: (row) => row.address, order: 'address' },
           {
             label: t('list.domain'),
-            value: domainOf,
-            render: (row) => <DomainLink domain={domainOf(row)} />,
+            value: getDomain,
+            render: (row) => <DomainLink domain={getDomain(row)} />,
           },
           ...sources.map(sourceColumn),
         ]}

@@ -11,7 +11,11 @@ import type { IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
-import { BlockedAddressError, mayConnect, parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
+import {
+  BlockedAddressError,
+  isAllowedAddress,
+  parseAllowedRanges,
+} from '#node/platform/fetch/address-guard.ts';
 import { ProxyError } from '#node/platform/fetch/forward-proxy.ts';
 import { type HttpSettings, sendHttp } from '#node/platform/fetch/http-client.ts';
 import { parseRetryAfter } from '#node/platform/fetch/retry-after.ts';
@@ -52,7 +56,7 @@ export interface SignedRequest {
 export function isAllowedStoreAddress(address: string, allowPrivate: readonly string[]): boolean {
   const [plainAddress = ''] = address.split('%'); // Strip the zone identifier.
   return (
-    mayConnect(plainAddress, parseAllowedRanges(allowPrivate)) &&
+    isAllowedAddress(plainAddress, parseAllowedRanges(allowPrivate)) &&
     !FORBIDDEN_RANGES?.check(plainAddress, plainAddress.includes(':') ? 'ipv6' : 'ipv4')
   );
 }

@@ -1,8 +1,8 @@
 /** `sealgate audit state` and `diff`: the configuration at an earlier point, and the changes between two points. */
 
 import { LogFold } from '#node/admin/audit/log-fold.ts';
-import type { Moment } from '#node/admin/audit/moment.ts';
 import { type Changes, getChangesBetween, getStateAt, type PastState } from '#node/admin/audit/past-state.ts';
+import type { PointInTime } from '#node/admin/audit/point-in-time.ts';
 import { formatRuleSource } from '#node/admin/features/policy/rules/rule-source.ts';
 import { STATE_SECTIONS, type StateSection } from '#projections/gateway-state.ts';
 import { type CommandContext, UsageError } from '../core/command.ts';
@@ -71,7 +71,7 @@ const SECTIONS: Readonly<Record<StateSection, readonly [title: string, fields: s
 
 const CELL_LENGTH_MAX = 40;
 
-export async function showState(context: CommandContext, at: Moment): Promise<void> {
+export async function showState(context: CommandContext, at: PointInTime): Promise<void> {
   const state = await withLedger(context, (ledger) => getStateAt(new LogFold(ledger), at));
   const { ruleBook: ruleSet } = state;
   context.print(
@@ -92,7 +92,11 @@ export async function showState(context: CommandContext, at: Moment): Promise<vo
   );
 }
 
-export async function showChanges(context: CommandContext, from: Moment, to: Moment): Promise<void> {
+export async function showChanges(
+  context: CommandContext,
+  from: PointInTime,
+  to: PointInTime,
+): Promise<void> {
   if ((to?.atMs ?? Infinity) < (from?.atMs ?? 0)) throw new UsageError('--to is before --from');
   const changes = await withLedger(context, (ledger) => getChangesBetween(new LogFold(ledger), from, to));
   const ruleChanges = diffLines(formatRules(changes.from), formatRules(changes.to));

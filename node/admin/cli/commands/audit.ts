@@ -23,9 +23,9 @@ import {
   UsageError,
 } from '../core/command.ts';
 import { withLedger } from '../core/ledger.ts';
-import { moment } from '../core/moment.ts';
 import { EVENT_COLUMNS, formatTime, indent, type Lines, plural, printable, table } from '../core/output.ts';
 import { ALL_HINT, all, followCursor, printRows } from '../core/paging.ts';
+import { pointInTimeValue } from '../core/point-in-time.ts';
 import { digits, oneOf, orNull, timeOrAge } from '../core/values.ts';
 import { organisation } from './policy-explain.ts';
 
@@ -94,13 +94,16 @@ export const commands: Commands = {
 
   'audit state': command({
     summary: 'Show rules, users, keys and settings as they were at some point',
-    options: { at: option(moment, 'Point in the log', 'now') },
+    options: { at: option(pointInTimeValue, 'Point in the log', 'now') },
     run: async (context, { at }) => (await import('./audit-state.ts')).showState(context, at),
   }),
 
   'audit diff': command({
     summary: 'Show what changed between two points: who, when and why',
-    options: { from: required(moment, 'The earlier point'), to: option(moment, 'The later point', 'now') },
+    options: {
+      from: required(pointInTimeValue, 'The earlier point'),
+      to: option(pointInTimeValue, 'The later point', 'now'),
+    },
     run: async (context, { from, to }) => (await import('./audit-state.ts')).showChanges(context, from, to),
   }),
 

@@ -72,7 +72,7 @@ export const listCertificates = (kind: 'own' | null, summary: string) =>
     summary,
     options: { search, ...listOptions({ for: 'address', until: 'notAfterMs' }) },
     supportsAt: true,
-    async run({ api, print, pastMs = Date.now() }, input) {
+    async run({ api, print, asOfMs = Date.now() }, input) {
       const page = await fetchPages(input, (request) =>
         api.certificates.list.query({ kind, technology: null, ...request }),
       );
@@ -83,7 +83,7 @@ export const listCertificates = (kind: 'own' | null, summary: string) =>
         usage: (r) => r.usage.join('+'),
         algorithm: (r) => r.algorithm,
         until: (r) => formatDate(r.notAfterMs),
-        state: (r) => describeState(r, pastMs),
+        state: (r) => describeState(r, asOfMs),
       });
     },
   });
@@ -378,12 +378,12 @@ export const commands: Commands = {
     summary: 'List the certificates and keys that were trusted on first use',
     options: { search, ...listOptions({ address: 'address' }) },
     supportsAt: true,
-    async run({ api, print, pastMs = Date.now() }, input) {
+    async run({ api, print, asOfMs = Date.now() }, input) {
       printPage(print, await fetchPages(input, api.certificates.firstUseKeys.query), {
         id: (r) => shortId(r.key.id),
         address: (r) => r.address,
         since: (r) => formatDate(r.sinceMs),
-        state: (r) => describeState(r.key, pastMs),
+        state: (r) => describeState(r.key, asOfMs),
       });
     },
   }),

@@ -1,5 +1,9 @@
 /** The `--when-cut-off` option of `cluster token` and `cluster join`: how a site behaves in a network partition. */
-import { CUT_OFF_CHOICES, type CutOffChoice, cutOffSetting } from '#domain/cluster/cut-off-site.ts';
+import {
+  PARTITION_POLICIES,
+  type PartitionPolicy,
+  partitionPolicySetting,
+} from '#domain/cluster/cut-off-site.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api } from '#node/admin/client/api.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
@@ -11,20 +15,20 @@ import { oneOf } from '../core/values.ts';
 import { awaitGateways, awaitRestart, describeOverride, describeSettingsOutcome } from './config-outcome.ts';
 
 export const whenCutOffOption = option(
-  oneOf(CUT_OFF_CHOICES, 'CHOICE'),
+  oneOf(PARTITION_POLICIES, 'CHOICE'),
   'What a site does when it cannot reach the others: accept mail with one copy, or defer it',
 );
 
-const CONSEQUENCES: Readonly<Record<CutOffChoice, string>> = {
+const CONSEQUENCES: Readonly<Record<PartitionPolicy, string>> = {
   accept: 'mail continues with one copy; a message is lost if that disk fails before it is delivered',
   defer:
     'senders retry later or at another site; a gateway that reaches no other accepts no mail, even in a pair',
 };
 
-const EXPLANATION = CUT_OFF_CHOICES.map((choice) => `  ${choice.padEnd(6)}  ${CONSEQUENCES[choice]}`);
+const EXPLANATION = PARTITION_POLICIES.map((choice) => `  ${choice.padEnd(6)}  ${CONSEQUENCES[choice]}`);
 
-const describeChoice = (choice: CutOffChoice): string =>
-  `when a site is cut off (spool.shadow: ${cutOffSetting(choice).value}): ${CONSEQUENCES[choice]}`;
+const describeChoice = (choice: PartitionPolicy): string =>
+  `when a site is cut off (spool.shadow: ${partitionPolicySetting(choice).value}): ${CONSEQUENCES[choice]}`;
 
 const CHOICE_HINT =
   'to choose, run on a member: sealgate config set spool.shadow prefer --cluster --reason TEXT (prefer accepts, require defers)';
@@ -35,9 +39,9 @@ export const TOKEN_HINT: Lines = [
 ];
 
 /** Records the choice on a running member, and waits until the gateways have restarted with it. */
-export async function saveCutOffChoice(api: Api, choice: CutOffChoice, reason: string): Promise<Lines> {
+export async function saveCutOffChoice(api: Api, choice: PartitionPolicy, reason: string): Promise<Lines> {
   const changed = await api.settings.changeSystem.mutate({
-    entries: [cutOffSetting(choice)],
+    entries: [partitionPolicySetting(choice)],
     reason: reason || 'a gateway joins at another site',
   });
   const outcome = await awaitRestart(api, changed);
@@ -49,14 +53,15 @@ export async function saveCutOffChoice(api: Api, choice: CutOffChoice, reason: s
 /** Prompts for the choice if none has been made. The join stands regardless of the outcome. */
 export async function chooseCutOffAfterJoin(
   { needsPartitionPolicy, setPartitionPolicy }: JoinResult,
-  presetChoice: CutOffChoice | undefined,
-): Promise<{ whenCutOff: CutOffChoice | null; hasFailed: boolean; lines: Lines }> {
+  presetChoice: PartitionPolicy | undefined,
+): Promise<{ whenCutOff: PartitionPolicy | null; hasFailed: boolean; lines: Lines }> {
   const prompt = [
     'The gateways are now at several sites. What should a site do when it is cut off from the others?',
     ...EXPLANATION,
     'accept or defer (Enter to decide later): ',
   ].join('\n');
-  const choice = presetChoice ?? (needsPartitionPolicy ? await promptChoice(prompt, CUT_OFF_CHOICES) : null);
+  const choice =
+    presetChoice ?? (needsPartitionPolicy ? await promptChoice(prompt, PARTITION_POLICIES) : null);
   if (choice === null) {
     const undecidedNote =
       'the gateways are at several sites, and the choice of what a cut-off site does is still open:';

@@ -105,14 +105,14 @@ export const commands: Commands = {
       const { file = '', ignored = [], warnings = [] } = settings;
       for (const section of TLS_SECTIONS) loadConfiguredCertificate(settings, section);
       const problems = flatten([
-        ignored.map(({ place: location, problem }) => `${location}: ${problem}`),
+        ignored.map(({ location, problem }) => `${location}: ${problem}`),
         fileProblems(settings),
         hsmProblems(settings),
         sandboxProblems(settings),
       ]);
       const findings = [
         ...problems,
-        ...warnings.map(({ place: location, problem }) => `${location}: warning: ${problem}`),
+        ...warnings.map(({ location, problem }) => `${location}: warning: ${problem}`),
       ];
       print(
         { file, ignored, warnings },
@@ -324,5 +324,6 @@ const sandboxProblems = (settings: Settings): Lines =>
   listPaths(settingsSchema, settings)
     .filter(({ path }) => /^\/(root|home|tmp|var\/tmp)\//.test(path))
     .map(
-      ({ entry, path }) => `${entry.join('.')}: the services cannot reach ${path}: put it into /etc/sealgate`,
+      ({ keyPath, path }) =>
+        `${keyPath.join('.')}: the services cannot reach ${path}: put it into /etc/sealgate`,
     );

@@ -139,9 +139,9 @@ export const commands: Commands = {
     summary: 'Count the users who would get new certificates',
     options: scopeOptions,
     supportsAt: true,
-    async run({ api, print, pastMs }, input) {
+    async run({ api, print, asOfMs }, input) {
       const count = await api.issuance.countReissue.query({ scope: parseScope(input) });
-      if (pastMs !== undefined) return print({ people: count }, plural(count, 'user'));
+      if (asOfMs !== undefined) return print({ people: count }, plural(count, 'user'));
       const forecast = await api.issuers.forecast.query({ reissue: parseScope(input) });
       print(
         { people: count, ...forecast },

@@ -9,14 +9,14 @@ import messageTexts from '#locales/en/admin/messages.json' with { type: 'json' }
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import {
-  MAIL_STATES,
-  type MailState,
+  MESSAGE_STATES,
   MESSAGE_STATUSES,
+  type MessageState,
   type MessageStatus,
 } from '#node/admin/features/mail/messages/message-status.ts';
 import { DIRECTIONS } from '#node/admin/features/mail/messages/message-summary.ts';
 import { rejectionIdToKey } from '#node/admin/features/mail/messages/rejections.ts';
-import { failureCause, toMailRow } from '#node/admin/features/mail/messages/trace-model.ts';
+import { failureCause, toMessageRow } from '#node/admin/features/mail/messages/trace-model.ts';
 import { PROTECTION_FILTERS } from '#node/admin/features/mail/messages/trace-terms.ts';
 import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
 import {
@@ -50,14 +50,14 @@ function formatOutcome({ status, missing }: Pick<Row, 'status' | 'missing'>): st
 const describeNotice = ({ purpose, channel }: NonNullable<Row['notice']>): string =>
   `${purpose} by ${channel === 'sms' ? 'SMS' : 'email'}`;
 
-type StateFilter = { readonly state?: MailState; readonly status?: MessageStatus };
+type StateFilter = { readonly state?: MessageState; readonly status?: MessageStatus };
 
 /** A status. The API's coarser states, such as `held` and `sending`, are accepted too. */
 const stateFilter: ValueType<StateFilter> = {
   placeholder: 'STATE',
   choices: MESSAGE_STATUSES,
   parse(text, label) {
-    const state = MAIL_STATES.find((candidate) => candidate === text);
+    const state = MESSAGE_STATES.find((candidate) => candidate === text);
     if (state) return { state };
     return { status: oneOf(MESSAGE_STATUSES).parse(text, label) };
   },
@@ -266,7 +266,7 @@ function formatTrace(trace: Trace): Lines {
     trace.timeline.map(formatStep),
   ];
   if (!decision) return [header, trace.status !== 'processing' && timeline];
-  const onArrival = describeProtection({ verdict: toMailRow(trace).verdict, protections: [] });
+  const onArrival = describeProtection({ verdict: toMessageRow(trace).verdict, protections: [] });
   return [
     header,
     onArrival !== '' && `protection on arrival: ${onArrival}`,

@@ -7,7 +7,7 @@ import { isLocked } from '#node/host/supervisor/process-lock.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { getWebmailState, WEBMAIL_STATE_TEXTS } from '#node/host/supervisor/webmail-state.ts';
 import { openPairing } from '#node/partners/webmail/link/pairing.ts';
-import { readOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
+import { readPairingOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
 import { loadConfiguredCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -131,6 +131,6 @@ function listGatewayFolders(layout: Layout): string[] {
 
 /** A built-in server belongs to the gateway, as in demo mode. One that has been given a token since then does not. */
 function hasBuiltInServer(layout: Layout): boolean {
-  const offer = readOffer(layout);
+  const offer = readPairingOffer(layout);
   return offer !== null && openPairing(layout.webmail, Date.now).isRedeemable(offer.secret);
 }

@@ -86,14 +86,14 @@ export const commands: Commands = {
         await api.webmail.setPolicy.mutate({ policy: { ...policy, url }, reason: request.reason });
       const gateways = await awaitOtherGateways(api, outcome);
       const status = await api.webmail.builtIn.query();
-      const isOn = status.state === 'on';
+      const isEnabled = status.state === 'on';
       print(
         { ...outcome, ...status },
-        isOn
+        isEnabled
           ? `built-in webmail listens on ${bracketHost(status.address)}:${status.port}`
           : describeSettingsOutcome(outcome),
         gateways.lines,
-        isOn &&
+        isEnabled &&
           !status.hasCertificate &&
           !status.behindTls &&
           'next: give it a TLS certificate: sealgate system certificates',
@@ -252,9 +252,9 @@ export const commands: Commands = {
   'webmail servers': command({
     summary: 'List webmail servers and their health',
     supportsAt: true,
-    async run({ api, print, pastMs }) {
+    async run({ api, print, asOfMs }) {
       const rows = await api.webmail.servers.query();
-      print(rows, formatServers(rows, pastMs !== undefined));
+      print(rows, formatServers(rows, asOfMs !== undefined));
     },
   }),
 

@@ -15,7 +15,7 @@ export interface CommandContext {
   /** Whether `--operator` was given. */
   readonly hasOperator: boolean;
   /** With `--at`: the point in time that `api` queries. */
-  readonly pastMs?: number;
+  readonly asOfMs?: number;
   /** Prints the result: `value` with `--json`, otherwise the lines. */
   print(value: unknown, ...lines: Lines[]): void;
 }

@@ -1,5 +1,5 @@
 /** Direct access to the event log, for commands that must not depend on the admin API. The ledger is the process that stores the log. */
-import { MomentError } from '#node/admin/audit/moment.ts';
+import { PointInTimeError } from '#node/admin/audit/point-in-time.ts';
 import { CommandFailed, noGatewayError } from '#node/admin/client/admin-client.ts';
 import { createLedgerClient, type LedgerClient } from '#node/storage/ledger/client.ts';
 import type { CommandContext } from './command.ts';
@@ -14,7 +14,8 @@ export async function withLedger<Result>(
   try {
     return await action(ledger);
   } catch (error) {
-    if (error instanceof MomentError) throw new CommandFailed(`No such point in the log: ${error.message}.`);
+    if (error instanceof PointInTimeError)
+      throw new CommandFailed(`No such point in the log: ${error.message}.`);
     if ((error as { code?: unknown }).code === 'disconnected') throw noGatewayError(layout);
     throw error;
   } finally {

@@ -31,13 +31,13 @@ export const createPairFolder = (): string => mkdtempSync(resolve(tmpdir(), FOLD
 export function serveControl(
   folder: string,
   perform: (request: ControlRequest) => Promise<string>,
-  onFault: (error: unknown) => void,
+  onError: (error: unknown) => void,
 ): Promise<IpcServer> {
   const control = (request: ControlRequest): Promise<string> =>
     perform(request).catch((error: unknown) => {
       throw error instanceof CommandFailed ? new IpcError('refused', error.message) : error;
     });
-  return startIpcServer<ControlPort>(controlSocketPath(folder), { calls: { control }, onFault });
+  return startIpcServer<ControlPort>(controlSocketPath(folder), { calls: { control }, onError });
 }
 
 /** Without `folder`, addresses this user's only running pair. */

@@ -41,8 +41,8 @@ export async function runPair({ json, print }: Pick<CommandContext, 'json' | 'pr
     pair = await setUp(folder, tally, screen, shutdown, interrupts.quit);
     if (pair !== null) {
       const session = new Session(pair.gateways, tally, screen);
-      const onFault = (error: unknown): void => screen.event(`A command failed: ${error}`);
-      shutdown.add(await serveControl(folder, (request) => session.perform(request), onFault));
+      const onError = (error: unknown): void => screen.event(`A command failed: ${error}`);
+      shutdown.add(await serveControl(folder, (request) => session.perform(request), onError));
       screen.print(...formatIntroduction(pair));
       await session.run(interrupts);
     }

@@ -12,7 +12,7 @@ import type { Tally } from './tally.ts';
 
 const INTERVAL_MS = 500;
 const TIMEOUT_MS = 15_000;
-const LIMITS = createCommandTimeouts(TIMEOUT_MS);
+const TIMEOUTS = createCommandTimeouts(TIMEOUT_MS);
 
 const TRANSMISSION: Transmission = {
   sender: DEMO_USER,
@@ -51,7 +51,7 @@ async function sendMessage(sequence: number, gateways: readonly Target[], tally:
   const message = composeMessage(sequence, messageId);
   for (const { name, smtpPort } of gateways) {
     const outcome = await submit(smtpPort, message);
-    if (outcome === 'later') continue;
+    if (outcome === 'deferred') continue;
     if (outcome === 'accepted') tally.recordAcceptance(messageId, name);
     else tally.recordRejection();
     return true;
@@ -75,22 +75,22 @@ function composeMessage(sequence: number, messageId: string): Buffer {
 
 async function submit(port: number, message: Buffer): Promise<DeliveryResult['outcome']> {
   try {
-    const { socket } = await dialHost(LOOPBACK, port, { connectTimeoutMs: TIMEOUT_MS, avoid: [] });
+    const { socket } = await dialHost(LOOPBACK, port, { connectTimeoutMs: TIMEOUT_MS, excludedServers: [] });
     const session = await openSession({
       socket,
       hostname: LOOPBACK,
       port,
-      ownName: 'mail.example.org',
+      heloName: 'mail.example.org',
       tls: 'never',
       tlsOptions: {},
-      timeouts: LIMITS,
+      timeouts: TIMEOUTS,
     });
-    const { results } = await transact(session, TRANSMISSION, message, message.length, LIMITS);
+    const { results } = await transact(session, TRANSMISSION, message, message.length, TIMEOUTS);
     session.write(['QUIT']);
     socket.end();
-    return results[0]?.outcome ?? 'later';
+    return results[0]?.outcome ?? 'deferred';
   } catch (error) {
-    if (error instanceof DialError || error instanceof SessionError) return 'later';
+    if (error instanceof DialError || error instanceof SessionError) return 'deferred';
     throw error;
   }
 }

@@ -70,21 +70,21 @@ export const procedureArea = ({ access }: ProcedureMeta): Area | null =>
 
 /** The built-in roles that may call it besides the administrator. */
 export function allowedRoles(procedure: ProcedureMeta): readonly Role[] | 'all' {
-  const { access, roles, changes } = procedure;
+  const { access, roles, isMutation } = procedure;
   if (access === 'public' || access === 'signed-in' || roles === 'all') return 'all';
   const area = procedureArea(procedure);
   const areaRole = area && AREA_ROLES[area];
   const areaRoles = areaRole ? [areaRole] : [];
   const operatorRoles = roles ?? (access === 'approver' ? OPERATOR_ROLES : areaRoles);
-  return changes ? operatorRoles : [...operatorRoles, 'auditor'];
+  return isMutation ? operatorRoles : [...operatorRoles, 'auditor'];
 }
 
 /** A permission to change an area includes the permission to view it. */
 function permits({ area, role }: Permission, procedure: ProcedureMeta): boolean {
-  if (procedure.alsoIn?.includes(area)) return !procedure.changes || role !== null;
+  if (procedure.additionalAreas?.includes(area)) return !procedure.isMutation || role !== null;
   const roles = allowedRoles(procedure);
   if (procedure.access !== area || roles === 'all') return false;
-  return !procedure.changes || (role !== null && roles.includes(role));
+  return !procedure.isMutation || (role !== null && roles.includes(role));
 }
 
 interface Rights {
@@ -118,7 +118,7 @@ export class AccessRules {
     const isPermitted = (procedure: Procedure): boolean =>
       granted.some((permission) => permits(permission, procedure));
     const isApprover = this.procedures.some(
-      (procedure) => procedure.changes && approvedAction(procedure) && isPermitted(procedure),
+      (procedure) => procedure.isMutation && approvedAction(procedure) && isPermitted(procedure),
     );
     const allowed = this.procedures.filter((procedure) => {
       if (organisation !== null && procedure.scope !== 'organisation') return false;

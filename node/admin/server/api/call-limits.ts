@@ -1,6 +1,6 @@
 /**
  * Rate limits for operators and API tokens. Each has a token bucket for all calls, and a smaller one for procedures that are
- * declared `costly`. A bucket holds one minute's calls, so a burst of that size is never delayed. Each gateway counts on its own.
+ * declared `expensive`. A bucket holds one minute's calls, so a burst of that size is never delayed. Each gateway counts on its own.
  */
 
 import { memoised } from '#domain/kernel/memoised.ts';
@@ -8,10 +8,10 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { TokenBucket } from '#domain/kernel/token-bucket.ts';
 import type { SecurityLog } from './security-log.ts';
 
-const COSTLY_LIMIT_DIVISOR = 20;
+const EXPENSIVE_LIMIT_DIVISOR = 20;
 
 /** Counts a call and returns 0, or refuses it and returns the number of seconds to wait. */
-export type CallLimits = (actor: string, procedure: { name: string; costly?: true | undefined }) => number;
+export type CallLimits = (actor: string, procedure: { name: string; expensive?: true | undefined }) => number;
 
 /** `callsPerMinute` returns 0 for no limit. */
 export function createCallLimits(
@@ -20,7 +20,7 @@ export function createCallLimits(
   warn: SecurityLog,
 ): CallLimits {
   const buckets = new Map<string, TokenBucket>();
-  return (actor, { name, costly }) => {
+  return (actor, { name, expensive }) => {
     const limit = callsPerMinute();
     // Signing out must always work. Passwords and codes have their own lockout.
     if (limit === 0 || name.startsWith('session.')) return 0;
@@ -30,7 +30,7 @@ export function createCallLimits(
       rate: { capacity, periodMs: MINUTE_MS },
     });
     const limits = [getLimit(actor, limit)];
-    if (costly) limits.push(getLimit(`${actor} costly`, Math.ceil(limit / COSTLY_LIMIT_DIVISOR)));
+    if (expensive) limits.push(getLimit(`${actor} expensive`, Math.ceil(limit / EXPENSIVE_LIMIT_DIVISOR)));
     const waitMs = Math.max(...limits.map(({ bucket, rate }) => bucket.waitMs(rate, atMs)));
     if (waitMs > 0) {
       warn({ actor, procedure: name }, 'rate limit exceeded');

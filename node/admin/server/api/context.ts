@@ -24,7 +24,7 @@ export interface Caller {
   /** The organisation that the caller is restricted to; null for all of them and the gateway itself. */
   readonly organisation: string | null;
   /** The caller must change their password before doing anything else. */
-  readonly mustChange: boolean;
+  readonly mustChangePassword: boolean;
   /** The caller must set up 2FA before doing anything else. */
   readonly mustSetUpFactor?: boolean;
   /** Absent for the command line and for API tokens. */
@@ -33,7 +33,7 @@ export interface Caller {
     /** Whether the operator authenticated within the last few minutes. */
     readonly isRecent: boolean;
     /** Whether the policy requires that for procedures declared as `dangerous`. */
-    readonly confirmsDangerous: boolean;
+    readonly requiresReauthentication: boolean;
   };
 }
 
@@ -59,7 +59,7 @@ export interface AdminContext {
   readonly keepsLogFormat?: boolean;
   readonly token: string | null;
   /** Counts the call, and throws if it exceeds the rate limit. Absent on the local socket, and where it is already counted. */
-  readonly countCall?: (procedure: { name: string; costly?: true | undefined }) => void;
+  readonly countCall?: (procedure: { name: string; expensive?: true | undefined }) => void;
   /** The context of the same request for another caller, limited to that caller's organisation. */
   forCaller(caller: Caller): AdminContext;
   /** Sets the response's session cookie; null removes it. */

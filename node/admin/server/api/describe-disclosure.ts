@@ -18,11 +18,11 @@ function formatFilterValue(value: unknown, timeStepMs: number, field: string): s
 
 /** `input` is the call's raw input, which has passed validation. */
 export function describeDisclosure(
-  { type, fields, onlyExports }: AuditedResponse,
+  { type, fields, auditExportsOnly }: AuditedResponse,
   procedure: string,
   input: Readonly<Record<string, unknown>>,
 ): DescribedDisclosure {
-  if (type !== 'TracesSearched' && !onlyExports) {
+  if (type !== 'TracesSearched' && !auditExportsOnly) {
     const ids = fields.map((field) => toSingleLine(input[field])).filter((text) => text !== '');
     return { type, what: procedure, about: ids.join(' ') };
   }
@@ -34,15 +34,15 @@ export function describeDisclosure(
       })
       .join(' ') || 'all messages';
   const about = formatFilters(1);
-  const repeatKey = formatFilters(TIME_STEP_MS);
-  if (input.isExport !== true) return { type, what: procedure, about, repeatKey };
+  const dedupeKey = formatFilters(TIME_STEP_MS);
+  if (input.isExport !== true) return { type, what: procedure, about, dedupeKey };
   // Every export is recorded, but its later pages are repetitions.
-  const isFirstPage = !(onlyExports ? input.after : input.before);
+  const isFirstPage = !(auditExportsOnly ? input.after : input.before);
   return {
     type: 'DataExported',
     what: procedure,
     about: `export: ${about}`,
-    repeatKey: `export: ${repeatKey}`,
+    dedupeKey: `export: ${dedupeKey}`,
     ...(isFirstPage && { isNew: true }),
   };
 }

@@ -24,16 +24,19 @@ interface Hooks<Input> {
   /** The current values of some of the fields shown. Of those fields, the approver sees only the differences. */
   readonly before?: Hook<Input, object>;
   /** With `before`: the call is harmless if all differences are at or below these dotted paths. */
-  readonly harmless?: readonly string[];
+  readonly exemptPaths?: readonly string[];
   /** Do not store the input for `approvals.carryOut`, because it is confidential or the caller needs the response. */
-  readonly mustRepeat?: true;
+  readonly requiresResubmit?: true;
   /** The users to notify after the call. */
-  readonly notifies?: Hook<Input, readonly AccessChange[]>;
+  readonly getAffectedUsers?: Hook<Input, readonly AccessChange[]>;
 }
 
-export const exposure = <Input>(act: ApprovableAction, hooks: Hooks<Input>): Exposure => ({ act, ...hooks });
+export const defineExposure = <Input>(action: ApprovableAction, hooks: Hooks<Input>): Exposure => ({
+  action,
+  ...hooks,
+});
 
-export const weakening = <Input>(hooks: Pick<Hooks<Input>, 'when' | 'describe'>): object => hooks;
+export const weakeningHooks = <Input>(hooks: Pick<Hooks<Input>, 'when' | 'describe'>): object => hooks;
 
 const STORED_INPUT_CHARS_MAX = 200_000;
 
@@ -51,30 +54,30 @@ interface GuardedCall<Result> {
   run(): Promise<Result>;
 }
 
-/** Runs a call that declares `weakens`, with a record that raises the alert. */
+/** Runs a call that declares `weakensSecurity`, with a record that raises the alert. */
 export async function runWithAlert<Result>(
   { access, services }: AdminContext,
   { name, rawInput, createActor, run }: GuardedCall<Result>,
 ): Promise<Result> {
   const procedure = access.procedures.find((candidate) => candidate.name === name)!;
-  const hooks: Hooks<object> = typeof procedure.weakens === 'object' ? procedure.weakens : {};
+  const hooks: Hooks<object> = typeof procedure.weakensSecurity === 'object' ? procedure.weakensSecurity : {};
   const { reason = '', ...input } = await validateInput(procedure, rawInput);
   const actor = createActor(reason);
   if (hooks.when && !(await hooks.when(input, services, actor))) return run();
   const displayedFields = (await hooks.describe?.(input, services, actor)) ?? input;
   const about = { procedure: name, change: describeChange({}, displayedFields) };
-  return services.guard.withoutApproval({ act: 'stop-encryption', about }, actor, run);
+  return services.guard.withoutApproval({ kind: 'stop-encryption', about }, actor, run);
 }
 
-/** Runs a call that declares `exposes` if it is harmless or approved, and notifies the affected users. Otherwise rejects. */
+/** Runs a call that declares `sensitiveAction` if it is harmless or approved, and notifies the affected users. Otherwise rejects. */
 export async function runWithApproval<Result>(
   { access, caller, services }: AdminContext,
   { name, rawInput, createActor, run }: GuardedCall<Result>,
 ): Promise<Result> {
   const procedure = access.procedures.find((candidate) => candidate.name === name)!;
-  const { exposes } = procedure;
-  const { act, ...hooks }: Exposure & Hooks<object> =
-    typeof exposes === 'string' ? { act: exposes } : exposes!;
+  const { sensitiveAction } = procedure;
+  const { action, ...hooks }: Exposure & Hooks<object> =
+    typeof sensitiveAction === 'string' ? { action: sensitiveAction } : sensitiveAction!;
   const input = await validateInput(procedure, rawInput);
   const actor = createActor(input.reason ?? '');
 
@@ -87,27 +90,31 @@ export async function runWithApproval<Result>(
   const approvedInput = (await hooks.approvalScope?.(input, services, actor)) ?? withoutOmitted(input);
   const displayedFields = (await hooks.describe?.(input, services, actor)) ?? approvedInput;
   const before = (await hooks.before?.(input, services, actor)) ?? {};
-  const { harmless } = hooks;
-  const isHarmless = (path: string) => harmless?.some((prefix) => `${path}.`.startsWith(`${prefix}.`));
-  if (harmless && changedPaths(before, displayedFields).every(isHarmless)) return run();
+  const { exemptPaths } = hooks;
+  const isExempt = (path: string) => exemptPaths?.some((prefix) => `${path}.`.startsWith(`${prefix}.`));
+  if (exemptPaths && changedPaths(before, displayedFields).every(isExempt)) return run();
 
   if (services.guard.protectsContent() && caller?.session?.isRecent === false) throw needsConfirmationError();
   async function runAndNotify(): Promise<Result> {
-    const affectedUsers = (await hooks.notifies?.(input, services, actor)) ?? [];
+    const affectedUsers = (await hooks.getAffectedUsers?.(input, services, actor)) ?? [];
     const result = await run();
     if (affectedUsers.length > 0) await services.guard.notify(affectedUsers, createActor(''));
     return result;
   }
-  if (!isAccessAction(act)) return runAndNotify();
+  if (!isAccessAction(action)) return runAndNotify();
   const stored = withoutOmitted(rawInput ?? {});
   const json = JSON.stringify(stored);
   const mayStore =
-    procedure.changes &&
+    procedure.isMutation &&
     procedure.discloses === 'nothing' &&
-    !hooks.mustRepeat &&
+    !hooks.requiresResubmit &&
     json.length <= STORED_INPUT_CHARS_MAX &&
     !hasHiddenValues(stored);
   const about = { procedure: name, change: describeChange(before, displayedFields) };
   const call = mayStore ? { procedure: name, input: json } : undefined;
-  return services.guard.withApproval({ act, about, boundInput: approvedInput, call }, actor, runAndNotify);
+  return services.guard.withApproval(
+    { kind: action, about, boundInput: approvedInput, call },
+    actor,
+    runAndNotify,
+  );
 }

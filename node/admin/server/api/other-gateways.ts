@@ -52,9 +52,13 @@ export function createOtherGateways(cluster: Pick<ClusterPort, 'follow'>): Other
       if (view === null || view.mode === 'single') return [];
       const { quorum } = view;
       return Promise.all(
-        listOtherGateways(view).map(async ({ node, name, alive, reads }) => {
+        listOtherGateways(view).map(async ({ node, name, alive, maxLogFormat }) => {
           const isDown = quorum && !alive;
-          return { node, name, response: isDown ? null : await query(node, alive && reads < LOG_FORMAT) };
+          return {
+            node,
+            name,
+            response: isDown ? null : await query(node, alive && maxLogFormat < LOG_FORMAT),
+          };
         }),
       );
     },
@@ -66,12 +70,12 @@ export function createOtherGateways(cluster: Pick<ClusterPort, 'follow'>): Other
 export async function listKeyHoldingGateways(
   deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> },
 ): Promise<readonly GatewayName[]> {
-  const { past, models, ledger, settings, cluster } = deps;
-  const { members } = past ? models.gateways : await cluster.view();
-  if (!past || members.length > 0) return members.filter(({ role }) => role !== 'witness');
+  const { pastView, models, ledger, settings, cluster } = deps;
+  const { members } = pastView ? models.gateways : await cluster.view();
+  if (!pastView || members.length > 0) return members.filter(({ role }) => role !== 'witness');
   // A standalone gateway is in no member list, but it signed every event.
   return (await ledger.read(models.position, 1)).map(({ node }) => {
-    const currentGateways = past.currentModels.gateways;
+    const currentGateways = pastView.currentModels.gateways;
     return {
       node,
       name:

@@ -42,7 +42,7 @@ export interface AuditedResponse {
   /** The input fields that identify what was disclosed. They are written to the log, so none may be secret. */
   readonly fields: readonly string[];
   /** Only calls with the input `isExport` are recorded. */
-  readonly onlyExports?: true;
+  readonly auditExportsOnly?: true;
 }
 
 export const secretDisclosure = (...fields: string[]): AuditedResponse => ({ type: 'SecretShown', fields });
@@ -54,13 +54,13 @@ export const traceSearch = (...fields: string[]): AuditedResponse => ({ type: 'T
 export const listExport = (...fields: string[]): AuditedResponse => ({
   type: 'DataExported',
   fields,
-  onlyExports: true,
+  auditExportsOnly: true,
 });
 
 /** Created by `exposure` (exposure.ts). */
 export interface Exposure {
   /** The action under which the call is approved. */
-  readonly act: ApprovableAction;
+  readonly action: ApprovableAction;
 }
 
 interface Declaration {
@@ -77,7 +77,7 @@ interface Declaration {
   /** Replaces the area's role. `all`: every signed-in operator. */
   readonly roles?: readonly OperatorRole[] | 'all';
   /** Other areas whose pages need it. Their permissions include it; for a `change`, only the permission to change does. */
-  readonly alsoIn?: readonly Area[];
+  readonly additionalAreas?: readonly Area[];
   /**
    * `organisation`: also open to operators who are restricted to one organisation. The handler must then show and change that
    * organisation's data only (node/admin/features/access/organisations/scoped-services.ts). `gateway`: closed to them.
@@ -94,9 +94,9 @@ interface Declaration {
    */
   readonly dangerous?: true;
   /** Has the tighter rate limit. Set it if a call parses a large file, searches many records or contacts another server. */
-  readonly costly?: true;
+  readonly expensive?: true;
   /** Overrides whether API tokens may call it; `isOpenToTokens` has the default. */
-  readonly tokens?: boolean;
+  readonly allowApiTokens?: boolean;
   /** Callers of this procedure may approve this action for others. The handler enforces the approval itself. */
   readonly approval?: ApprovableAction;
   /**
@@ -104,12 +104,12 @@ interface Declaration {
    * content protection for it, and the approval of an access action (`isAccessAction`). For any other action, the
    * handler enforces the approval.
    */
-  readonly exposes?: ApprovableAction | Exposure;
+  readonly sensitiveAction?: ApprovableAction | Exposure;
   /**
    * The call takes a key or an account out of use, so messages may leave unencrypted, but it is too urgent to wait for
-   * approval. With content protection, the server records it and raises the alert. `weakening` (exposure.ts) adds hooks.
+   * approval. With content protection, the server records it and raises the alert. `weakeningHooks` (exposure.ts) adds hooks.
    */
-  readonly weakens?: true | object;
+  readonly weakensSecurity?: true | object;
 }
 
 export interface ReadDeclaration extends Declaration {
@@ -117,7 +117,7 @@ export interface ReadDeclaration extends Declaration {
    * What a request for a past moment gets. True: the response as of that moment, so the handler may use only the event log and the
    * service's clock. False: an error. `ignored`: the usual response, which is about the caller or takes its moments as input.
    */
-  readonly past: boolean | 'ignored';
+  readonly supportsPastView: boolean | 'ignored';
 }
 
 export interface ChangeDeclaration extends Declaration {
@@ -128,13 +128,13 @@ export interface ChangeDeclaration extends Declaration {
   readonly storesResponse?: true;
 }
 
-export type ProcedureMeta = ReadDeclaration & ChangeDeclaration & { readonly changes: boolean };
+export type ProcedureMeta = ReadDeclaration & ChangeDeclaration & { readonly isMutation: boolean };
 
-export const exposedAction = ({ exposes }: Declaration): ApprovableAction | undefined =>
-  typeof exposes === 'object' ? exposes.act : exposes;
+export const guardedAction = ({ sensitiveAction }: Declaration): ApprovableAction | undefined =>
+  typeof sensitiveAction === 'object' ? sensitiveAction.action : sensitiveAction;
 
 /** The action that callers of the procedure may approve for others. */
 export function approvedAction(declaration: Declaration): ApprovableAction | undefined {
-  const exposed = exposedAction(declaration);
+  const exposed = guardedAction(declaration);
   return declaration.approval ?? (exposed && isAccessAction(exposed) ? exposed : undefined);
 }

@@ -64,11 +64,11 @@ export function createSpreadsheetDecoder(codePage: string | null): (block: Uint8
 export const parseCsvRows = (text: string): TableRow[] => createCsvReader()(text, true);
 
 /**
- * Returns a function that parses the consecutive blocks of one file, each ending at a line end. With `skipsSpaces`, a
+ * Returns a function that parses the consecutive blocks of one file, each ending at a line end. With `skipLeadingSpaces`, a
  * quoted cell may follow spaces, as in `a, "Doe, Jo"`. That does not suit passwords, which may begin with a space.
  */
 export function createCsvReader({
-  skipsSpaces: skipLeadingSpaces = false,
+  skipLeadingSpaces = false,
 } = {}): (block: string, isLast: boolean) => TableRow[] {
   let separator: string | undefined;
   let line = 1;

@@ -4,7 +4,7 @@
  */
 import {
   type Catalogue,
-  type CodeOf,
+  type CatalogueCode,
   catalogueEntries,
   createFormatter,
   type Format,
@@ -21,7 +21,7 @@ export interface RefusalText {
   readonly messageCode: Message;
 }
 
-export type TextCode = CodeOf<typeof catalogue.refused>;
+export type TextCode = CatalogueCode<typeof catalogue.refused>;
 
 /** The code of a text without placeholders. */
 export type PlainTextCode = Exclude<TextCode, keyof RefusalParams>;

@@ -13,7 +13,7 @@ export const REQUEST_HEADER = 'x-sealgate-request';
 export const IDLE_HEADER = 'x-sealgate-idle';
 /** Sent by the command line for an operator with 2FA: a random ID for this run, a space and the code. */
 export const CODE_HEADER = 'x-sealgate-code';
-/** The point in time that a request asks about: an event log position or a time (node/admin/audit/moment.ts). */
+/** The point in time that a request asks about: an event log position or a time (node/admin/audit/point-in-time.ts). */
 export const AT_HEADER = 'x-sealgate-at';
 /** Refuses a change that would raise the log format, so that the client can warn first (downgrade-guard.ts). */
 export const KEEP_FORMAT_HEADER = 'x-sealgate-keep-format';

@@ -4,5 +4,5 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 export const sealPassword = (keys: Pick<KeysPort, 'sealToken'>, secret: string): Promise<string> =>
   keys.sealToken({ purpose: 'server-password', data: Buffer.from(secret, 'utf8') });
 
-export const openPassword = async (keys: Pick<KeysPort, 'openToken'>, token: string): Promise<string> =>
+export const unsealPassword = async (keys: Pick<KeysPort, 'openToken'>, token: string): Promise<string> =>
   Buffer.from(await keys.openToken({ purpose: 'server-password', token })).toString('utf8');

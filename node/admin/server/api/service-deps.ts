@@ -23,11 +23,12 @@ export interface ServiceDeps extends ProcessContext, Pick<SystemQueuePorts, 'sys
   readonly feed: ModelsFeed;
   readonly nowMs: () => number;
   /** Set in a past view: its time, and the current read models. */
-  readonly past?: { readonly atMs: number; readonly currentModels: ReadModels };
+  readonly pastView?: { readonly atMs: number; readonly currentModels: ReadModels };
 }
 
 /** The current time, or that of the past view. */
-export const effectiveNowMs = ({ past }: Pick<ServiceDeps, 'past'>): number => past?.atMs ?? Date.now();
+export const effectiveNowMs = ({ pastView }: Pick<ServiceDeps, 'pastView'>): number =>
+  pastView?.atMs ?? Date.now();
 
 /** Maps the deciders' refusals to the admin server's codes and a text for the operator. */
 const REFUSALS = {
@@ -117,14 +118,14 @@ export function refusal(reason: DeciderRefusal): AdminRefusal {
 }
 
 /** A command whose time defaults to the actor's. */
-export type Undated<C> = C extends unknown ? Omit<C, 'at'> & { readonly at?: number } : never;
+export type WithOptionalTime<C> = C extends unknown ? Omit<C, 'at'> & { readonly at?: number } : never;
 
 /** Executes a command and waits until the local read models reflect it. Rejects with AdminRefusal. */
 export async function perform<C, E extends { readonly type: string }, S, R extends DeciderRefusal>(
   deps: ServiceDeps,
   decider: Decider<C, E, S, R>,
   stream: string,
-  command: Undated<C>,
+  command: WithOptionalTime<C>,
   actor: Actor,
 ): Promise<S> {
   const timedCommand = { ...command, at: command.at ?? actor.atMs } as C;

@@ -1,7 +1,7 @@
 /**
  * The builders of all procedures, and the middleware that enforces what a procedure declares (procedure-meta.ts).
  *
- * `read` and `change` both reject callers without access. A `change` also writes one log line per call.
+ * `queryProcedure` and `mutationProcedure` both reject callers without access. A `mutationProcedure` also writes one log line per call.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -22,7 +22,7 @@ import { runWithAlert, runWithApproval } from './exposure.ts';
 import { toInvalidField } from './invalid-field.ts';
 import {
   type ChangeDeclaration,
-  exposedAction,
+  guardedAction,
   type ProcedureMeta,
   type ReadDeclaration,
 } from './procedure-meta.ts';
@@ -82,7 +82,7 @@ const withRefusals = t.middleware(async ({ next }) => {
 });
 
 const withAccess = t.middleware(({ path, ctx, meta, next }) => {
-  ctx.countCall?.({ name: path, costly: meta?.costly });
+  ctx.countCall?.({ name: path, expensive: meta?.expensive });
   const isAllowed = ctx.caller ? ctx.caller.procedures.has(path) : meta?.access === 'public';
   if (!isAllowed) {
     if (ctx.caller)
@@ -91,33 +91,34 @@ const withAccess = t.middleware(({ path, ctx, meta, next }) => {
       ? new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow this' })
       : new TRPCError({ code: 'UNAUTHORIZED', message: 'sign in first' });
   }
-  if ((ctx.caller?.mustChange || ctx.caller?.mustSetUpFactor) && !path.startsWith('session.')) {
+  if ((ctx.caller?.mustChangePassword || ctx.caller?.mustSetUpFactor) && !path.startsWith('session.')) {
     const { message } = refusalText(
-      ctx.caller.mustChange ? 'signIn.ownPasswordRequired' : 'signIn.twoFactorRequired',
+      ctx.caller.mustChangePassword ? 'signIn.ownPasswordRequired' : 'signIn.twoFactorRequired',
     );
     throw new TRPCError({ code: 'PRECONDITION_FAILED', message });
   }
   // The CLI and API tokens have no session and are never asked to authenticate again.
   const session = ctx.caller?.session;
-  if (meta?.dangerous && session?.confirmsDangerous && !session.isRecent) throw needsConfirmationError();
+  if (meta?.dangerous && session?.requiresReauthentication && !session.isRecent)
+    throw needsConfirmationError();
   return next();
 });
 
 /** A request for a past moment gets that moment's services and cannot change anything. Access is checked against current roles. */
 const withPastView = t.middleware(async ({ ctx, meta, next }) => {
   const { at, caller } = ctx;
-  if (at === undefined || meta?.past === 'ignored') return next();
-  if (meta?.changes) throw new AdminRefusal('only-now', 'audit.pastIsReadOnly');
+  if (at === undefined || meta?.supportsPastView === 'ignored') return next();
+  if (meta?.isMutation) throw new AdminRefusal('only-now', 'audit.pastIsReadOnly');
   if (!caller?.procedures.has('audit.moment'))
     throw new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow viewing the past' });
-  if (!meta?.past) throw notAvailableInPastError();
+  if (!meta?.supportsPastView) throw notAvailableInPastError();
   return ctx.services.past.withView(at, caller.organisation, ({ services, trace }) =>
     next({ ctx: { services, trace } }),
   );
 });
 
 /** Text that ends up in an event or a header: one line, without control characters. */
-export const line = (max: number) =>
+export const singleLineString = (max: number) =>
   z
     .string()
     .trim()
@@ -126,8 +127,8 @@ export const line = (max: number) =>
 
 const REASON_CHARS_MAX = 500; // A sentence for the auditor, not a report.
 const REASON_CHARS_MIN = 3;
-export const reason = line(REASON_CHARS_MAX).min(REASON_CHARS_MIN, FIELD_MESSAGES.reason);
-export const optionalReason = line(REASON_CHARS_MAX).default('');
+export const reason = singleLineString(REASON_CHARS_MAX).min(REASON_CHARS_MIN, FIELD_MESSAGES.reason);
+export const optionalReason = singleLineString(REASON_CHARS_MAX).default('');
 
 /** As listed by `sealgate organisations`. */
 export const organisationName = z.string().trim().min(1).max(40);
@@ -163,7 +164,7 @@ const withDisclosure = t.middleware(async ({ path, ctx, meta, getRawInput, next 
   if (!result.ok || typeof meta?.discloses !== 'object' || !('type' in meta.discloses)) return result;
   const input = ((await getRawInput()) ?? {}) as Record<string, unknown>;
   const reasonText = typeof input.reason === 'string' ? input.reason.trim() : '';
-  if (meta.discloses.onlyExports && input.isExport !== true) return result;
+  if (meta.discloses.auditExportsOnly && input.isExport !== true) return result;
   await ctx.services.disclose(
     describeDisclosure(meta.discloses, path, input),
     actorFromContext(ctx, reasonText),
@@ -172,9 +173,9 @@ const withDisclosure = t.middleware(async ({ path, ctx, meta, getRawInput, next 
 });
 
 const withGuard = t.middleware(async ({ path, ctx, meta, getRawInput, next }) => {
-  const action = meta && exposedAction(meta);
+  const action = meta && guardedAction(meta);
   const isGuarded = action && ctx.services.guard.isGuarded(action);
-  const raisesAlert = meta?.weakens && ctx.services.guard.protectsContent();
+  const raisesAlert = meta?.weakensSecurity && ctx.services.guard.protectsContent();
   if (!isGuarded && !raisesAlert) return next();
   const call = {
     name: path,
@@ -191,7 +192,7 @@ const withGuard = t.middleware(async ({ path, ctx, meta, getRawInput, next }) =>
 });
 
 const withLogFormatKept = t.middleware(({ ctx, meta, next }) =>
-  meta?.changes && ctx.keepsLogFormat ? runKeepingLogFormat(() => next()) : next(),
+  meta?.isMutation && ctx.keepsLogFormat ? runKeepingLogFormat(() => next()) : next(),
 );
 
 export const router = t.router;
@@ -206,12 +207,12 @@ const checkedProcedure = t.procedure
 const loggedProcedure = t.procedure.use(withLogLine).concat(checkedProcedure);
 
 /** Starts a procedure that changes nothing. */
-export const read = (declaration: ReadDeclaration) =>
-  checkedProcedure.meta({ ...declaration, changes: false });
+export const queryProcedure = (declaration: ReadDeclaration) =>
+  checkedProcedure.meta({ ...declaration, isMutation: false });
 
 /** Starts a procedure that changes something. */
-export const change = (declaration: ChangeDeclaration) =>
-  loggedProcedure.meta({ ...declaration, changes: true, past: false });
+export const mutationProcedure = (declaration: ChangeDeclaration) =>
+  loggedProcedure.meta({ ...declaration, isMutation: true, supportsPastView: false });
 
 /** A handler that calls a service's method with the input, minus its `reason`, and with the actor for the resulting events. */
 export function forwardTo<Request, Result>(

@@ -87,7 +87,7 @@ function buildOperation(
   response: Schema | undefined,
   addComponent: (name: string, schema: z.ZodType | Schema) => Schema,
 ): object {
-  const { name, changes, input } = procedure;
+  const { name, isMutation, input } = procedure;
   assert(response, `the response of ${name} has no schema`);
   const [topic, ...nameParts] = name.split('.');
   const operationId = name.replace(/\.(.)/g, (_dot, character: string) => character.toUpperCase());
@@ -96,10 +96,10 @@ function buildOperation(
   const json = (schema: Schema) => ({ 'application/json': { schema } });
   const problem = { $ref: '#/components/responses/Problem' };
   const description = [
-    changes ? 'Makes changes.' : 'Read-only.',
-    ...(procedure.costly ? ['Has the rate limit for costly calls.'] : []),
+    isMutation ? 'Makes changes.' : 'Read-only.',
+    ...(procedure.expensive ? ['Has the rate limit for costly calls.'] : []),
     `Scopes: ${scopesAllowing(procedure).join(', ')}.`,
-    ...(procedure.exposes && !procedure.dangerous
+    ...(procedure.sensitiveAction && !procedure.dangerous
       ? ['With content protection, only the first applies.']
       : []),
     `Roles of the token's creator: ${roles}.`,
@@ -109,7 +109,7 @@ function buildOperation(
     tags: [topic],
     summary: `${topic}: ${nameParts.join(' ').replace(/[A-Z]/g, (character) => ` ${character.toLowerCase()}`)}`,
     description,
-    ...(changes && { parameters: [{ $ref: '#/components/parameters/IdempotencyKey' }] }),
+    ...(isMutation && { parameters: [{ $ref: '#/components/parameters/IdempotencyKey' }] }),
     ...(input && {
       requestBody: {
         required: !input.safeParse({}).success,

@@ -106,7 +106,7 @@ async function callProcedure(
   const context = deps.createContext(caller, request);
   const run = async (): Promise<string> => JSON.stringify((await procedure.call(context, input)) ?? null);
   const header = request.headers['idempotency-key'];
-  if (header === undefined || !procedure.changes) return { json: await run(), isReplay: false };
+  if (header === undefined || !procedure.isMutation) return { json: await run(), isReplay: false };
 
   // The IETF draft quotes the value; most clients do not.
   const key = String(header).replace(/^"(.*)"$/, '$1');

@@ -61,7 +61,7 @@ export async function resolveTokenCaller(
       procedures: new Set(allowed.map(({ name }) => name)),
       areas: access.changeableAreas(creator),
       organisation,
-      mustChange: false,
+      mustChangePassword: false,
     },
   };
 }

@@ -20,14 +20,14 @@ const getTopic = (name: string): string => name.slice(0, name.indexOf('.'));
 export function isOpenToTokens(procedure: Procedure): boolean {
   if (getTopic(procedure.name) === 'session') return false;
   const roles = allowedRoles(procedure);
-  return procedure.tokens ?? (!procedure.changes || (roles !== 'all' && roles.length > 0));
+  return procedure.allowApiTokens ?? (!procedure.isMutation || (roles !== 'all' && roles.length > 0));
 }
 
 /** The scope entries that allow the procedure, narrowest first. */
 export function scopesAllowing(procedure: Procedure, protectsContent = false): string[] {
   if (!isOpenToTokens(procedure)) return [];
-  const { name, changes, dangerous, exposes } = procedure;
-  if (dangerous || (protectsContent && exposes)) return [name];
+  const { name, isMutation, dangerous, sensitiveAction } = procedure;
+  if (dangerous || (protectsContent && sensitiveAction)) return [name];
   const topic = getTopic(name);
-  return changes ? [name, topic, 'all'] : [name, `${topic}:read`, topic, 'read', 'all'];
+  return isMutation ? [name, topic, 'all'] : [name, `${topic}:read`, topic, 'read', 'all'];
 }

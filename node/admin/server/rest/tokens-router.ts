@@ -6,13 +6,13 @@ import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import {
   actorFromContext,
-  change,
-  line,
+  mutationProcedure,
   optionalReason,
   organisationName,
-  read,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { METRICS_SCOPE, scopesAllowing } from './token-scope.ts';
 import type { TokenRow } from './tokens-service.ts';
@@ -37,16 +37,22 @@ function listAvailableScopes({ access, caller }: AdminContext): string[] {
 }
 
 export const tokensRouter = router({
-  list: read({ access: 'operators', scope: 'organisation', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => listVisibleTokens(ctx),
-  ),
+  list: queryProcedure({
+    access: 'operators',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => listVisibleTokens(ctx)),
 
   /** The scopes that this operator can grant. */
-  scopes: read({ access: 'operators', scope: 'organisation', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => listAvailableScopes(ctx),
-  ),
+  scopes: queryProcedure({
+    access: 'operators',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => listAvailableScopes(ctx)),
 
-  make: change({
+  make: mutationProcedure({
     access: 'operators',
     scope: 'organisation',
     discloses: { recordedAs: 'ApiTokenMade' },
@@ -55,7 +61,7 @@ export const tokensRouter = router({
     .input(
       z.strictObject({
         name: nameInput('punctuation'),
-        scope: z.array(line(100).min(1)).min(1).max(SCOPES_MAX),
+        scope: z.array(singleLineString(100).min(1)).min(1).max(SCOPES_MAX),
         days: z.number().int().min(1).max(TOKEN_DAYS_MAX).default(DEFAULT_DAYS),
         organisation: organisationName.optional(),
         reason: optionalReason,
@@ -79,8 +85,13 @@ export const tokensRouter = router({
       );
     }),
 
-  revoke: change({ access: 'operators', scope: 'organisation', discloses: 'nothing', tokens: true })
-    .input(z.strictObject({ id: line(100).min(1), reason }))
+  revoke: mutationProcedure({
+    access: 'operators',
+    scope: 'organisation',
+    discloses: 'nothing',
+    allowApiTokens: true,
+  })
+    .input(z.strictObject({ id: singleLineString(100).min(1), reason }))
     .mutation(async ({ ctx, input }) => {
       if (!(await listVisibleTokens(ctx)).some(({ id }) => id === input.id))
         throw new AdminRefusal('unknown', 'tokens.notFound');

@@ -12,7 +12,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { authorityFile, certificateFile } from './node-certificates.ts';
+import { caCertificateFile, certificateFile } from './node-certificates.ts';
 
 const EXTENSION = '.crt';
 
@@ -21,7 +21,7 @@ const formerFolder = (cluster: string): string => join(cluster, 'former');
 /** Call before replacing this gateway's certificate. Saves it if its CA is not `issuer`. */
 export function saveFormerCertificate(cluster: string, issuer: X509Certificate): void {
   const pem = readTextIfExists(certificateFile(cluster, 'gateway'));
-  const trusted = readTextIfExists(authorityFile(cluster, 'gateway')) ?? '';
+  const trusted = readTextIfExists(caCertificateFile(cluster, 'gateway')) ?? '';
   const former = pem === null ? null : findIssuerInBundle(trusted, new X509Certificate(pem));
   if (pem === null || former === null || former.raw.equals(issuer.raw)) return;
   mkdirSync(formerFolder(cluster), { recursive: true, mode: FOLDER_MODE });
@@ -31,7 +31,7 @@ export function saveFormerCertificate(cluster: string, issuer: X509Certificate):
 /** The certificate and its CA in PEM, keyed by the TLS server name that selects them. */
 export function readFormerCertificates({ cluster }: Pick<Layout, 'cluster'>): ReadonlyMap<string, string> {
   const folder = formerFolder(cluster);
-  const trustedPem = readTextIfExists(authorityFile(cluster, 'gateway')) ?? '';
+  const trustedPem = readTextIfExists(caCertificateFile(cluster, 'gateway')) ?? '';
   const trusted = parseCaBundle(trustedPem).map(caServerName);
   const names = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(EXTENSION)) : [];
   const former = names

@@ -15,27 +15,27 @@ import { nodeUri } from '#node/cluster/peer/link/peer-identity.ts';
 import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { issueNodeCa, issueNodeCertificate } from '#node/formats/crypto/x509/issue-node-certificate.ts';
-import type { KeysPort, NodeAuthorityName } from '#node/pki/keys/port.ts';
+import type { KeysPort, NodeCaName } from '#node/pki/keys/port.ts';
 
 const CA_VALIDITY_DAYS = 3652; // Ten years. Renewed with a new generation or on command.
 const CERTIFICATE_DAYS = 730; // The gateway renews them itself two months before they expire.
 
-export type AuthorityKeys = Pick<KeysPort, 'nodeAuthorityKey' | 'signAsNodeAuthority'>;
+export type CaKeys = Pick<KeysPort, 'getNodeCaPublicKey' | 'signWithNodeCa'>;
 
 const createSigner =
-  (keys: AuthorityKeys, authority: NodeAuthorityName, series: number): Signer =>
+  (keys: CaKeys, authority: NodeCaName, series: number): Signer =>
   (scheme, tbs) =>
-    keys.signAsNodeAuthority({ authority, series, scheme, tbs });
+    keys.signWithNodeCa({ authority, keyVersion: series, scheme, tbs });
 
-export async function createNodeAuthority(
-  keys: AuthorityKeys,
-  authority: NodeAuthorityName,
+export async function createNodeCa(
+  keys: CaKeys,
+  authority: NodeCaName,
   { clusterId, series, atMs }: { clusterId: string; series: number; atMs: number },
 ): Promise<NodeCa> {
   const created = await issueNodeCa(
     {
       commonName: `${authority} ${series} ${clusterId}`,
-      publicKey: await keys.nodeAuthorityKey({ authority, series }),
+      publicKey: await keys.getNodeCaPublicKey({ authority, keyVersion: series }),
       validityDays: CA_VALIDITY_DAYS,
       atMs,
     },
@@ -44,19 +44,19 @@ export async function createNodeAuthority(
   return { series, certificate: toBase64Url(created.der) };
 }
 
-export async function createNodeAuthorities(
-  keys: AuthorityKeys,
+export async function createNodeCas(
+  keys: CaKeys,
   context: { clusterId: string; series: number; atMs: number },
 ): Promise<NodeCas> {
   return {
-    gateway: await createNodeAuthority(keys, 'gateway', context),
-    peer: await createNodeAuthority(keys, 'peer', context),
-    client: await createNodeAuthority(keys, 'client', context),
+    gateway: await createNodeCa(keys, 'gateway', context),
+    peer: await createNodeCa(keys, 'peer', context),
+    client: await createNodeCa(keys, 'client', context),
   };
 }
 
 interface Profile {
-  readonly authority: NodeAuthorityName;
+  readonly authority: NodeCaName;
   commonName(node: string): string | null;
   readonly usages: readonly ('server' | 'client')[];
 }
@@ -71,12 +71,12 @@ const PROFILES: Readonly<Record<NodeCertificate, Profile>> = {
   'etcd-root': { authority: 'client', commonName: adminUserName, usages: ['client'] },
 };
 
-export const issuingAuthorityName = (name: NodeCertificate): NodeAuthorityName => PROFILES[name].authority;
+export const issuingCaName = (name: NodeCertificate): NodeCaName => PROFILES[name].authority;
 
 /** Issues one certificate for each public key given. */
 export async function issueCertificates(
-  keys: AuthorityKeys,
-  authorities: NodeCas,
+  keys: CaKeys,
+  cas: NodeCas,
   member: MemberHosts,
   publicKeys: DerByCertificateName,
   atMs: number,
@@ -86,7 +86,7 @@ export async function issueCertificates(
     const publicKey = publicKeys[name];
     if (!publicKey) continue;
     const { authority, commonName, usages } = PROFILES[name];
-    const { series, certificate } = authorities[authority];
+    const { series, certificate } = cas[authority];
     const created = await issueNodeCertificate(
       {
         issuer: readCertificate(Buffer.from(fromBase64Url(certificate))),

@@ -15,24 +15,23 @@ import {
 } from '#node/cluster/membership/certificate-names.ts';
 import { findIssuerInBundle } from '#node/cluster/peer/link/peer-identity.ts';
 import type { PeerTls } from '#node/cluster/peer/link/peer-server.ts';
-import type { NodeAuthorityName } from '#node/pki/keys/port.ts';
+import type { NodeCaName } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
-const AUTHORITIES: readonly NodeAuthorityName[] = ['gateway', 'peer', 'client'];
+const CA_NAMES: readonly NodeCaName[] = ['gateway', 'peer', 'client'];
 
 export const certificateFile = (folder: string, name: NodeCertificate): string => join(folder, `${name}.crt`);
 export const keyFile = (folder: string, name: NodeCertificate): string => join(folder, `${name}.key`);
-export const authorityFile = (folder: string, name: NodeAuthorityName): string =>
-  join(folder, `${name}-ca.crt`);
+export const caCertificateFile = (folder: string, name: NodeCaName): string => join(folder, `${name}-ca.crt`);
 
 /** The files that an etcd member is started with. */
 export const etcdFiles = (folder: string): MemberFiles => ({
-  clientCa: authorityFile(folder, 'client'),
+  clientCa: caCertificateFile(folder, 'client'),
   serverCertificate: certificateFile(folder, 'etcd-server'),
   serverKey: keyFile(folder, 'etcd-server'),
-  peerCa: authorityFile(folder, 'peer'),
+  peerCa: caCertificateFile(folder, 'peer'),
   peerCertificate: certificateFile(folder, 'etcd-peer'),
   peerKey: keyFile(folder, 'etcd-peer'),
 });
@@ -63,16 +62,12 @@ export function writeCertificates(folder: string, certificates: DerByCertificate
 }
 
 /** `extraCas` lists CAs to trust in addition to the issuing ones. Returns true if a file changed. */
-export function writeAuthorities(
-  folder: string,
-  authorities: NodeCas,
-  extraCas: PartialNodeCas = {},
-): boolean {
+export function writeCas(folder: string, cas: NodeCas, extraCas: PartialNodeCas = {}): boolean {
   let changed = false;
-  for (const name of AUTHORITIES) {
-    const trusted = listTrustedCas(name, authorities, extraCas);
+  for (const name of CA_NAMES) {
+    const trusted = listTrustedCas(name, cas, extraCas);
     const text = trusted.map(({ certificate }) => certificateToPem(fromBase64Url(certificate))).join('');
-    const path = authorityFile(folder, name);
+    const path = caCertificateFile(folder, name);
     if (readTextIfExists(path) === text) continue;
     writeDurable(path, text);
     changed = true;
@@ -94,7 +89,7 @@ export function certificatesExpireAtMs(folder: string, names: readonly NodeCerti
  * Throws if a file is missing.
  */
 export function loadGatewayTls({ cluster }: Pick<Layout, 'cluster'>): PeerTls {
-  const ca = readRequired(authorityFile(cluster, 'gateway'));
+  const ca = readRequired(caCertificateFile(cluster, 'gateway'));
   const certificate = readRequired(certificateFile(cluster, 'gateway'));
   const issuer = findIssuerInBundle(ca, new X509Certificate(certificate));
   return {
@@ -112,7 +107,7 @@ export function loadEtcdTls(
   return {
     cert: readRequired(certificateFile(cluster, identity)),
     key: readRequired(keyFile(cluster, identity)),
-    ca: readRequired(authorityFile(cluster, 'client')),
+    ca: readRequired(caCertificateFile(cluster, 'client')),
   };
 }
 

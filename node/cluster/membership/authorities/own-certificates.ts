@@ -13,12 +13,12 @@ import { toMemberHosts } from '#node/cluster/membership/own-addresses.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { saveFormerCertificate } from './former-certificates.ts';
-import { type AuthorityKeys, issueCertificates, issuingAuthorityName } from './issue-certificates.ts';
+import { type CaKeys, issueCertificates, issuingCaName } from './issue-certificates.ts';
 import {
   certificateFile,
   certificatesExpireAtMs,
   ensureNodeKeys,
-  writeAuthorities,
+  writeCas,
   writeCertificates,
 } from './node-certificates.ts';
 
@@ -26,7 +26,7 @@ const RENEW_BEFORE_MS = 60 * DAY_MS;
 
 /** Returns true if the certificates or the trusted CAs changed. */
 export async function renewOwnCertificates(
-  { layout, keys }: { readonly layout: Layout; readonly keys: AuthorityKeys },
+  { layout, keys }: { readonly layout: Layout; readonly keys: CaKeys },
   { authorities, renewal }: RenewalState,
   self: ClusterMemberState,
 ): Promise<boolean> {
@@ -35,7 +35,7 @@ export async function renewOwnCertificates(
   const expiresAtMs = certificatesExpireAtMs(cluster, names);
   const atMs = Date.now();
   const isFresh = expiresAtMs !== null && expiresAtMs - atMs > RENEW_BEFORE_MS;
-  const trustChanged = writeAuthorities(cluster, authorities, additionalTrustedCas({ renewal }));
+  const trustChanged = writeCas(cluster, authorities, additionalTrustedCas({ renewal }));
   if (isFresh && allIssuedBy(cluster, names, authorities)) return trustChanged;
   saveFormerCertificate(cluster, new X509Certificate(fromBase64Url(authorities.gateway.certificate)));
   const publicKeys = ensureNodeKeys(cluster, names);
@@ -45,9 +45,9 @@ export async function renewOwnCertificates(
 }
 
 /** Certificates from an older generation may not have expired, but the current etcd does not trust them. */
-function allIssuedBy(folder: string, names: readonly NodeCertificate[], authorities: NodeCas): boolean {
+function allIssuedBy(folder: string, names: readonly NodeCertificate[], cas: NodeCas): boolean {
   return names.every((name) => {
-    const issuer = new X509Certificate(fromBase64Url(authorities[issuingAuthorityName(name)].certificate));
+    const issuer = new X509Certificate(fromBase64Url(cas[issuingCaName(name)].certificate));
     const certificate = new X509Certificate(readTextIfExists(certificateFile(folder, name)) ?? '');
     return certificate.verify(issuer.publicKey);
   });

@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { buildCommandLine, type MemberAddress, startEnvironment } from '#consensus/etcd/command-line.ts';
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
-import { authorityFile, etcdFiles } from '#node/cluster/membership/authorities/node-certificates.ts';
+import { caCertificateFile, etcdFiles } from '#node/cluster/membership/authorities/node-certificates.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import { bracketHost } from '#node/platform/config/bracket-host.ts';
@@ -50,7 +50,7 @@ const trustFile = (layout: Layout, generation: number): string =>
 function currentTrustHash({ cluster }: Layout): string {
   const hash = createHash('sha256');
   for (const name of ['client', 'peer'] as const)
-    hash.update(readTextIfExists(authorityFile(cluster, name)) ?? '');
+    hash.update(readTextIfExists(caCertificateFile(cluster, name)) ?? '');
   return hash.digest('hex');
 }
 

@@ -15,14 +15,11 @@ import { buildCommandLine, startEnvironment } from '#consensus/etcd/command-line
 import type { EtcdQuorum } from '#consensus/etcd/etcd-quorum.ts';
 import { buildCommitRecord } from '#consensus/etcd/write-ahead-log.ts';
 import type { NodeCas } from '#domain/cluster/ca-renewal.ts';
-import {
-  type AuthorityKeys,
-  issueCertificates,
-} from '#node/cluster/membership/authorities/issue-certificates.ts';
+import { type CaKeys, issueCertificates } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import {
   ensureNodeKeys,
   etcdFiles,
-  writeAuthorities,
+  writeCas,
   writeCertificates,
 } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { NODE_CERTIFICATES } from '#node/cluster/membership/certificate-names.ts';
@@ -39,7 +36,7 @@ const STOP_TIMEOUT_MS = 2000; // Short, because its data is discarded.
 const RESERVED_BYTES = 512 * 1024 * 1024; // Space to leave free besides the copy, because mail keeps flowing.
 
 export interface ScratchPorts extends EtcdLocation {
-  readonly keys: AuthorityKeys;
+  readonly keys: CaKeys;
   /** The new generation's CAs, which no old member trusts. */
   readonly authorities: NodeCas;
   readonly file: Pick<ClusterFile, 'clusterId' | 'node'>;
@@ -134,7 +131,7 @@ async function startStandalone(
   const publicKeys = ensureNodeKeys(folder, NODE_CERTIFICATES);
   const hosts = { node: file.node, peerHost: HOST, etcdHosts: [HOST] };
   writeCertificates(folder, await issueCertificates(keys, authorities, hosts, publicKeys, Date.now()));
-  writeAuthorities(folder, authorities);
+  writeCas(folder, authorities);
   const [client, peer] = await Promise.all([findFreeAddress(), findFreeAddress()]);
   const self = { name: file.node, peerUrl: `https://${peer}` };
   const args = buildCommandLine(version, {

@@ -12,7 +12,7 @@ import { z } from 'zod';
 import type { Head } from '#consensus/event-log.ts';
 import {
   ensureNodeKeys,
-  writeAuthorities,
+  writeCas,
   writeCertificates,
 } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { type ClusterFile, writeClusterFile } from '#node/cluster/membership/cluster-file.ts';
@@ -72,7 +72,7 @@ export async function adoptGeneration(
     await stopEtcd(etcdFolder(layout, file.generation), STOP_TIMEOUT_MS);
     archiveEtcdData(layout, file.generation);
     writeCertificates(layout.cluster, decodeCertificates(admission.certificates));
-    writeAuthorities(layout.cluster, admission.authorities, admission.alsoTrusted);
+    writeCas(layout.cluster, admission.authorities, admission.alsoTrusted);
     const aside = onChain
       ? null
       : {

@@ -17,13 +17,13 @@ import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
 import { verifySignature } from '#consensus/signing.ts';
 import { additionalTrustedCas, type NodeCas, type PartialNodeCas } from '#domain/cluster/ca-renewal.ts';
 import {
-  type AuthorityKeys,
-  createNodeAuthority,
+  type CaKeys,
+  createNodeCa,
   issueCertificates,
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import {
   ensureNodeKeys,
-  writeAuthorities,
+  writeCas,
   writeCertificates,
 } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { NODE_CERTIFICATES } from '#node/cluster/membership/certificate-names.ts';
@@ -63,7 +63,7 @@ import { importFromGateways, importFromOldEtcd, type RecoveryImportPorts } from 
 const STOP_TIMEOUT_MS = 2000; // Short, because it has no quorum, nobody to hand over to, and has synced everything it accepted.
 
 export interface GenerationPorts extends EtcdLocation, RecoveryImportPorts {
-  readonly keys: AuthorityKeys & Pick<KeysPort, 'nodeKey'>;
+  readonly keys: CaKeys & Pick<KeysPort, 'nodeKey'>;
   readonly file: ClusterFile;
   notify(step: string): void;
   /** Called before the first irreversible step. Throws if the operator has cancelled. */
@@ -92,7 +92,7 @@ export async function beginGeneration(ports: GenerationPorts): Promise<ClusterFi
     await findReachablePeers(ports, listSurvivors(ports, dead)),
   );
   ports.markIrreversible();
-  const newCas = isExternal ? cluster.authorities : await createEtcdAuthorities(ports, cluster.authorities);
+  const newCas = isExternal ? cluster.authorities : await createEtcdCas(ports, cluster.authorities);
   const oldEtcdPorts = { ...ports, authorities: newCas, includeUncommitted };
   const unread = isExternal ? undefined : await retireOldEtcd(oldEtcdPorts, generation);
   // Recompute, because the imported events may have changed the membership.
@@ -116,9 +116,9 @@ export async function beginGeneration(ports: GenerationPorts): Promise<ClusterFi
 
 /** The others removed this gateway without its knowledge, so the cluster must not continue from here. */
 function markRemoved({ layout, log, file }: GenerationPorts): ClusterFile {
-  const removed = 'this gateway was removed from the cluster before the others were lost';
+  const removalReason = 'this gateway was removed from the cluster before the others were lost';
   log.warn('no new generation begins here: the others had removed this gateway');
-  const next: ClusterFile = { ...file, recovering: null, removed };
+  const next: ClusterFile = { ...file, recovering: null, removed: removalReason };
   writeClusterFile(layout, next);
   return next;
 }
@@ -139,7 +139,7 @@ async function startOnManagedEtcd(ports: GenerationPorts, etcd: NewEtcd): Promis
   const hosts = toMemberHosts(file.node, self);
   const certificates = await issueCertificates(ports.keys, authorities, hosts, publicKeys, Date.now());
   writeCertificates(layout.cluster, certificates);
-  writeAuthorities(layout.cluster, authorities, extraCas);
+  writeCas(layout.cluster, authorities, extraCas);
   ports.notify('a new generation: starting a new etcd');
   await startFirstMember(ports, etcd);
 }
@@ -179,14 +179,14 @@ async function startOnExternalEtcd(
 }
 
 /** The gateway CA is kept. The etcd CAs are new, so that no old member can connect. */
-async function createEtcdAuthorities({ keys, file }: GenerationPorts, previous: NodeCas): Promise<NodeCas> {
+async function createEtcdCas({ keys, file }: GenerationPorts, previous: NodeCas): Promise<NodeCas> {
   const { clusterId } = file;
   const series = Math.max(previous.peer.series, previous.client.series) + 1;
   const context = { clusterId, series, atMs: Date.now() };
   return {
     gateway: previous.gateway,
-    peer: await createNodeAuthority(keys, 'peer', context),
-    client: await createNodeAuthority(keys, 'client', context),
+    peer: await createNodeCa(keys, 'peer', context),
+    client: await createNodeCa(keys, 'client', context),
   };
 }
 

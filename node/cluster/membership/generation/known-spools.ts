@@ -32,9 +32,9 @@ function readSavedClaims(layout: Pick<Layout, 'cluster'>): Record<string, SpoolC
 /** Saves the claims in a view that are newer than the known ones. */
 export function saveSpoolClaims(
   layout: Pick<Layout, 'cluster'>,
-  { members, former }: Pick<ClusterView, 'members' | 'former'>,
+  { members, formerMembers }: Pick<ClusterView, 'members' | 'formerMembers'>,
 ): void {
-  const claims = [...members, ...former].map(
+  const claims = [...members, ...formerMembers].map(
     ({ node, spoolEpoch, spoolOwner }) => [node, { epoch: spoolEpoch, owner: spoolOwner }] as const,
   );
   saveClaims(layout, claims);

@@ -9,10 +9,7 @@ import { grantGatewayAccess } from '#consensus/etcd/gateway-access.ts';
 import { QuorumError } from '#consensus/key-value-quorum.ts';
 import type { LocalLog } from '#consensus/local-log.ts';
 import { additionalTrustedCas } from '#domain/cluster/ca-renewal.ts';
-import {
-  type AuthorityKeys,
-  issueCertificates,
-} from '#node/cluster/membership/authorities/issue-certificates.ts';
+import { type CaKeys, issueCertificates } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import { type ClusterFile, toKnownMember } from '#node/cluster/membership/cluster-file.ts';
 import { etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
 import {
@@ -26,7 +23,7 @@ import type { GatewaysProjection } from '#projections/gateways.ts';
 
 export interface ReadmitPorts {
   readonly log: Pick<LocalLog, 'read'>;
-  readonly keys: AuthorityKeys;
+  readonly keys: CaKeys;
   readonly administration: EtcdAdministration | null;
   readonly gateways: GatewaysProjection;
   file(): ClusterFile;
@@ -56,7 +53,7 @@ export async function readmitMember(
     return {
       kind: 'admitted',
       onChain: await isOnChain(ports.log, head),
-      answer: {
+      response: {
         v: 1,
         clusterId: file.clusterId,
         generation,

@@ -14,14 +14,11 @@ import { additionalTrustedCas, renewalForWitness } from '#domain/cluster/ca-rene
 import { CLOCK_TOLERANCE_MS } from '#domain/cluster/clock-drift.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { MemberDetails } from '#domain/cluster/cluster-messages.ts';
-import { type CutOffChoice, cutOffSetting } from '#domain/cluster/cut-off-site.ts';
+import { type PartitionPolicy, partitionPolicySetting } from '#domain/cluster/cut-off-site.ts';
 import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/master-key-store.ts';
 import { isSwitchingOver } from '#domain/cluster/switchover.ts';
 import { LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
-import {
-  type AuthorityKeys,
-  issueCertificates,
-} from '#node/cluster/membership/authorities/issue-certificates.ts';
+import { type CaKeys, issueCertificates } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import { type ClusterFile, type KnownMember, toKnownMember } from '#node/cluster/membership/cluster-file.ts';
 import { etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { toNamedMembers } from '#node/cluster/membership/etcd/etcd-members.ts';
@@ -51,7 +48,7 @@ import { claimToken } from './join-token.ts';
 export interface AdmissionPorts {
   readonly quorum: Pick<KeyValueQuorum, 'txn' | 'range'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly keys: AuthorityKeys & Pick<KeysPort, 'distributeClusterKey'>;
+  readonly keys: CaKeys & Pick<KeysPort, 'distributeClusterKey'>;
   /** Null on a non-voting gateway and with an external etcd. */
   readonly administration: EtcdAdministration | null;
   readonly gateways: GatewaysProjection;
@@ -72,7 +69,7 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
     const logFormat = await loadState(ledger, logFormatDecider, LOG_FORMAT_STREAM);
     if (request.reads < logFormat) return refuse('older-version', VERSION);
     // A gateway admitted now would get only the old key and never the new one.
-    if (gateways.removedKeyIsKnown || isSwitchingOver(gateways.members)) return refuse('busy');
+    if (gateways.needsKeyRotation || isSwitchingOver(gateways.members)) return refuse('busy');
     const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
     if (keyStore.move) return refuse('busy');
     if (keyStore.home === 'token' && !request.witness && !request.hasToken)
@@ -87,8 +84,8 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
     // A witness token admits only a witness, and a witness needs such a token.
     if ((role === 'witness') !== request.witness) return refuse('wrong-token');
     const member = toMemberDetails(request);
-    const { by, reason } = claimed.token;
-    const meta = { requestId: `join|${request.tokenId}`, actor: by, reason, atMs };
+    const { by: actor, reason } = claimed.token;
+    const meta = { requestId: `join|${request.tokenId}`, actor, reason, atMs };
     const command = { type: 'AdmitMember', member, role, at: atMs } as const;
     const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
     if (result.kind === 'refused') return refuse(asJoinRefusal(result.refusal));
@@ -116,7 +113,7 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
     const { revision, values } = await loadState(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM);
     return {
       kind: 'admitted',
-      answer: {
+      response: {
         v: 1,
         clusterId: file.clusterId,
         generation,
@@ -144,11 +141,11 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
 /** The token permits this, since it also grants the keys. It is recorded once per token. */
 async function recordPartitionPolicy(
   { ledger, gateways, file }: AdmissionPorts,
-  choice: CutOffChoice,
+  choice: PartitionPolicy,
   meta: CommandMeta,
 ): Promise<void> {
   const gateway = gateways.findMember(file.node)?.name ?? '';
-  const change = { gateway, values: [cutOffSetting(choice)], makesDefault: false, at: meta.atMs };
+  const change = { gateway, values: [partitionPolicySetting(choice)], setAsDefault: false, at: meta.atMs };
   for (;;) {
     const { revision } = await loadState(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM);
     const command = { type: 'ChangeSharedSettings', ...change, revision } as const;

@@ -12,13 +12,13 @@ import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { rawEd25519 } from '#consensus/signing.ts';
-import { type CutOffChoice, hasMultipleSites } from '#domain/cluster/cut-off-site.ts';
+import { hasMultipleSites, type PartitionPolicy } from '#domain/cluster/cut-off-site.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import {
   ensureNodeKeys,
   keyFile,
   loadGatewayTls,
-  writeAuthorities,
+  writeCas,
   writeCertificates,
 } from '#node/cluster/membership/authorities/node-certificates.ts';
 import {
@@ -74,7 +74,7 @@ export interface JoinResult {
   /** The gateways are at several sites, and the cluster has no policy for a partitioned site. */
   readonly needsPartitionPolicy: boolean;
   /** Records that policy for the cluster. Rejects with ClusterError. */
-  setPartitionPolicy(whenCutOff: CutOffChoice): Promise<void>;
+  setPartitionPolicy(whenCutOff: PartitionPolicy): Promise<void>;
 }
 
 export interface JoinOptions {
@@ -110,7 +110,7 @@ export async function joinCluster(options: JoinOptions): Promise<JoinResult> {
   const movedTo = archiveOldData(layout, pending, nowMs());
   installKeys(layout);
   writeCertificates(layout.cluster, decodeCertificates(response.certificates));
-  writeAuthorities(layout.cluster, response.authorities, response.alsoTrusted);
+  writeCas(layout.cluster, response.authorities, response.alsoTrusted);
   writeIdentity(layout.ledger, { clusterId, node, signingKey });
   // Before the gateway can start as a member, so that its first message already takes the cluster's routes.
   if (response.settings) writeDurable(layout.sharedSettings, formatSharedFile(response.settings));
@@ -239,7 +239,7 @@ function wrongEtcdError(external: ExternalSettings): ClusterError {
  */
 function archiveOldData(layout: Layout, pending: PendingJoin, atMs: number): string | null {
   // The mailboxes of a built-in webmail server belong to the old log, and must not be copied to the cluster's servers.
-  const mailboxes = existsSync(layout.webmailOffer) && !pending.former ? [layout.webmail] : [];
+  const mailboxes = existsSync(layout.webmailPairingOffer) && !pending.former ? [layout.webmail] : [];
   const oldPaths = [layout.ledger, layout.keys, layout.spoolPublicKey, ...mailboxes].filter((path) =>
     existsSync(path),
   );

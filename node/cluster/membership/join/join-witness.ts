@@ -15,7 +15,7 @@ import { rawEd25519 } from '#consensus/signing.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import {
   ensureNodeKeys,
-  writeAuthorities,
+  writeCas,
   writeCertificates,
 } from '#node/cluster/membership/authorities/node-certificates.ts';
 import {
@@ -69,7 +69,7 @@ export async function joinWitness(options: JoinOptions): Promise<JoinedWitness> 
   const send = (): Promise<JoinResponse> => requestAsWitness(options, token, node);
   const response = await waitUntilListed(await send(), send, ownAddresses(settings).etcdPeer);
   writeCertificates(layout.cluster, decodeCertificates(response.certificates));
-  writeAuthorities(layout.cluster, response.authorities, response.alsoTrusted);
+  writeCas(layout.cluster, response.authorities, response.alsoTrusted);
   const file = toClusterFile(response, node);
   const { pid } = await startWitness(options, response, file);
   writeClusterFile(layout, file);

@@ -11,9 +11,9 @@ import type { GatewaysProjection } from '#projections/gateways.ts';
 
 export interface KeyRotationPorts {
   readonly log: Log;
-  readonly keys: Pick<KeysPort, 'replaceClusterKey' | 'refreshSecrets'>;
+  readonly keys: Pick<KeysPort, 'rotateClusterKey' | 'refreshSecrets'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly gateways: Pick<GatewaysProjection, 'removedKeyIsKnown'>;
+  readonly gateways: Pick<GatewaysProjection, 'needsKeyRotation'>;
   file(): ClusterFile;
   /** Whether this gateway is the leader for the job. */
   isLeader(job: string): Promise<boolean>;
@@ -39,12 +39,16 @@ export class ClusterKeyRotation {
     const { gateways, keys, ledger } = this.#ports;
     const file = this.#ports.file();
     const lastRemoved = removed.at(-1);
-    const isNeeded = members.some(({ node }) => node === file.node) && gateways.removedKeyIsKnown;
+    const isNeeded = members.some(({ node }) => node === file.node) && gateways.needsKeyRotation;
     if (!isNeeded || lastRemoved === undefined || !(await this.#ports.isLeader('key-replacement'))) return;
     const replacement = `after-${removed.length}`;
     const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
     const holders = listClusterKeyHolders(members, keyStore);
-    await keys.replaceClusterKey({ replacement, series: secretsVersion(keyStore, removed.length), holders });
+    await keys.rotateClusterKey({
+      replacement,
+      keyVersion: secretsVersion(keyStore, removed.length),
+      holders,
+    });
     const atMs = Date.now();
     const meta = { requestId: `key-replacement|${replacement}`, actor: `node/${file.node}`, atMs };
     const command = { type: 'RecordKeyRotation', rotation: replacement, at: atMs } as const;
@@ -56,9 +60,9 @@ export class ClusterKeyRotation {
   /** Loads the new version of the secrets that another gateway may have created after a removal, so that messages are sealed to it. */
   async #refreshSecrets({ removed }: FormedCluster): Promise<void> {
     const { gateways, keys, ledger } = this.#ports;
-    if (gateways.removedKeyIsKnown || this.#loadedRemovals === removed.length) return;
+    if (gateways.needsKeyRotation || this.#loadedRemovals === removed.length) return;
     const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
-    await keys.refreshSecrets({ series: secretsVersion(keyStore, removed.length) });
+    await keys.refreshSecrets({ keyVersion: secretsVersion(keyStore, removed.length) });
     this.#loadedRemovals = removed.length;
   }
 }

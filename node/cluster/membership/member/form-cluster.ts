@@ -11,13 +11,13 @@ import type { MemberDetails } from '#domain/cluster/cluster-messages.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { ClusterError, clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
 import {
-  type AuthorityKeys,
-  createNodeAuthorities,
+  type CaKeys,
+  createNodeCas,
   issueCertificates,
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import {
   ensureNodeKeys,
-  writeAuthorities,
+  writeCas,
   writeCertificates,
 } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { NODE_CERTIFICATES } from '#node/cluster/membership/certificate-names.ts';
@@ -48,7 +48,7 @@ const FIRST_KEY_VERSION = 1;
 export interface FormClusterPorts extends EtcdLocation {
   readonly identity: LedgerIdentity;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly keys: AuthorityKeys & Pick<KeysPort, 'nodeKey'>;
+  readonly keys: CaKeys & Pick<KeysPort, 'nodeKey'>;
 }
 
 /** Rejects with ClusterError. The ledger must be reopened afterwards. */
@@ -66,7 +66,7 @@ export async function formCluster(ports: FormClusterPorts, meta: CommandMeta): P
   const authorities =
     state.status === 'formed'
       ? state.authorities
-      : await createNodeAuthorities(keys, { clusterId, series: FIRST_KEY_VERSION, atMs });
+      : await createNodeCas(keys, { clusterId, series: FIRST_KEY_VERSION, atMs });
   const addresses = ownAddresses(settings);
   const founder: MemberDetails = {
     node,
@@ -78,7 +78,7 @@ export async function formCluster(ports: FormClusterPorts, meta: CommandMeta): P
   const publicKeys = ensureNodeKeys(layout.cluster, NODE_CERTIFICATES);
   const hosts = toMemberHosts(node, addresses);
   writeCertificates(layout.cluster, await issueCertificates(keys, authorities, hosts, publicKeys, atMs));
-  writeAuthorities(layout.cluster, authorities);
+  writeCas(layout.cluster, authorities);
   if (!external) await startFirstMember(ports, founder);
   const command = {
     type: 'FormCluster',

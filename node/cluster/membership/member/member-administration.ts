@@ -6,7 +6,7 @@ import { rolesAfterAdmission } from '#domain/cluster/voters.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { ClusterError, clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
 import type { ClusterAdministration, RemoveRequest } from '#node/cluster/administration/port.ts';
-import type { AuthorityKeys } from '#node/cluster/membership/authorities/issue-certificates.ts';
+import type { CaKeys } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { readmitMember } from '#node/cluster/membership/generation/readmit-member.ts';
 import { requestGeneration } from '#node/cluster/membership/generation/request-generation.ts';
@@ -23,7 +23,7 @@ import type { Reconciler } from './reconciler.ts';
 
 export interface MemberAdministrationPorts extends DetailsPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly keys: AuthorityKeys & Pick<KeysPort, 'distributeClusterKey' | 'replacementProgress'>;
+  readonly keys: CaKeys & Pick<KeysPort, 'distributeClusterKey' | 'rotationProgress'>;
   readonly reconciler: Reconciler;
   readonly cluster: ClusterPort;
   readonly log: LocalLog;

@@ -260,7 +260,7 @@ export class MemberCluster implements ClusterPort {
       parseSpoolClaim(this.#quorumValues.get(SPOOL_PREFIX + gateway)) ?? { epoch: 1, owner: gateway };
     const removed = gateways.cluster.status === 'formed' ? gateways.cluster.removed : [];
     const isAlive = (gateway: string): boolean => this.#quorumValues.has(ALIVE_PREFIX + gateway);
-    const former = removed.map((gateway) => {
+    const formerMembers = removed.map((gateway) => {
       const { epoch, owner } = getSpoolClaim(gateway);
       return { node: gateway, alive: isAlive(gateway), spoolEpoch: epoch, spoolOwner: owner };
     });
@@ -281,7 +281,7 @@ export class MemberCluster implements ClusterPort {
         ackedPosition: parseAckedPosition(this.#quorumValues.get(ACK_PREFIX + member.node)),
         twinHosts: parseDuplicateHosts(this.#quorumValues.get(DUPLICATE_NODE_PREFIX + member.node)),
         version: parseNodeVersion(published),
-        reads: member.node === node ? maxReadableFormat() : parseReadableFormat(published),
+        maxLogFormat: member.node === node ? maxReadableFormat() : parseReadableFormat(published),
       };
     });
     return {
@@ -292,7 +292,7 @@ export class MemberCluster implements ClusterPort {
       quorum: status.writable,
       reason: status.reason,
       members,
-      former,
+      formerMembers,
       departure: gateways.departure,
       spoolEpoch: members.find((member) => member.node === node)?.spoolEpoch ?? 1,
       // Under a new lease, nothing is guaranteed until the spool's current owner has been read.

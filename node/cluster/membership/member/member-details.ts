@@ -32,7 +32,7 @@ export interface DetailsPorts {
   readonly layout: Layout;
   readonly quorum: KeyValueQuorum;
   readonly keyRing: KeyRing;
-  readonly keys: Pick<KeysPort, 'replacementProgress'>;
+  readonly keys: Pick<KeysPort, 'rotationProgress'>;
   readonly gateways: GatewaysProjection;
   readonly reconciler: Pick<Reconciler, 'administration' | 'step' | 'voterStep' | 'etcdFault'>;
   readonly cluster: Pick<ClusterPort, 'view'>;
@@ -49,7 +49,7 @@ export async function loadMemberDetails(ports: DetailsPorts): Promise<ClusterDet
   for (const { version } of etcdMembers) {
     const parsedVersion = parseEtcdVersion(version);
     const verdict = parsedVersion ? checkVersion(parsedVersion) : null;
-    if (verdict && verdict.verdict !== 'fine') advice.add(verdict.reason);
+    if (verdict && verdict.verdict !== 'ok') advice.add(verdict.reason);
   }
   // Storage cannot be read without a majority, so do not keep the operator waiting for it.
   const storage =
@@ -149,17 +149,19 @@ function unreadDataWarnings({ unread }: ClusterFile): string[] {
 /** Lists the gateways whose version keeps the others from writing the newest log format. An unknown version is not an old one. */
 function describePendingUpgrades({ members }: Pick<ClusterView, 'members'>): string[] {
   return members
-    .filter(({ role, version, reads }) => role !== 'witness' && version !== '' && reads < LOG_FORMAT)
+    .filter(
+      ({ role, version, maxLogFormat }) => role !== 'witness' && version !== '' && maxLogFormat < LOG_FORMAT,
+    )
     .map(
-      ({ name, version, reads }) =>
-        `${name} (${version}) reads the log up to format ${reads}: what needs format ${LOG_FORMAT} waits until it is upgraded`,
+      ({ name, version, maxLogFormat }) =>
+        `${name} (${version}) reads the log up to format ${maxLogFormat}: what needs format ${LOG_FORMAT} waits until it is upgraded`,
     );
 }
 
 async function describeProgress({ reconciler, gateways, keys, cluster }: DetailsPorts): Promise<string[]> {
   const progress = reconciler.step === '' ? [] : [reconciler.step];
-  if (gateways.removedKeyIsKnown) {
-    const replacement = await keys.replacementProgress({}).catch(() => null);
+  if (gateways.needsKeyRotation) {
+    const replacement = await keys.rotationProgress({}).catch(() => null);
     const count = replacement ? ` (${replacement.done} of ${replacement.of} values)` : '';
     progress.push(`the cluster key that a removed gateway knows is being replaced${count}`);
   }

@@ -6,11 +6,11 @@ import type { LogStatus } from '#consensus/event-log.ts';
 import type { ClusterDetails, EtcdMember } from '#node/cluster/administration/port.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
-export interface ClusterFacts {
+export interface ClusterSnapshot {
   readonly view: ClusterView;
   readonly log: LogStatus;
   /** Empty on a non-voting gateway. */
-  readonly engine: readonly EtcdMember[];
+  readonly etcdMembers: readonly EtcdMember[];
 }
 
 export interface ObservedMember extends Pick<ClusterMember, 'node' | 'name' | 'role'> {
@@ -37,21 +37,21 @@ export function toObservedCluster(
   { etcdMembers, settling }: Pick<ClusterDetails, 'etcdMembers' | 'settling'>,
 ): ObservedCluster {
   const { mode, quorum: writable, reason } = view;
-  return { mode, members: toObservedMembers({ view, log, engine: etcdMembers }), writable, reason, settling };
+  return { mode, members: toObservedMembers({ view, log, etcdMembers }), writable, reason, settling };
 }
 
 /** `position` is the last event that the member reports as stored. */
 export function toObservedMembers(
-  facts: ClusterFacts,
+  facts: ClusterSnapshot,
 ): (ObservedMember & { readonly position: bigint | null })[] {
-  const { view, log, engine } = facts;
-  const isPartitioned = log.obstacle === 'no-quorum' || log.obstacle === 'fenced';
+  const { view, log, etcdMembers } = facts;
+  const isPartitioned = log.writeBlocker === 'no-quorum' || log.writeBlocker === 'fenced';
   const storedPosition = ({ node, ackedPosition }: ClusterMember): bigint | null =>
     node === view.self ? log.localHead : ackedPosition;
   const head = view.members.map(storedPosition).reduce<bigint>((a, b) => (b !== null && b > a ? b : a), 0n);
   return view.members.map((member) => {
     const { node, name, role } = member;
-    const etcdMember = engine.find((candidate) => candidate.node === node);
+    const etcdMember = etcdMembers.find((candidate) => candidate.node === node);
     const position = storedPosition(member);
     const isGatewayAlive = isPartitioned ? null : member.alive;
     const isAlive = role === 'witness' ? (etcdMember?.answers ?? null) : isGatewayAlive;

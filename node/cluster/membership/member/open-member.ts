@@ -45,9 +45,9 @@ export async function openMember(
   const { ring, head } = await loadKeyRing(layout.ledger, identity, file);
   const openFenced = async (reason: string): Promise<OpenedLedger> =>
     withClient(client, await openReadOnly(context, identity, file, ring, ['fenced', reason]));
-  const openRemoved = async (removed: string): Promise<OpenedLedger> => {
-    writeClusterFile(layout, { ...file, removed });
-    return openFenced(removed);
+  const openRemoved = async (removalReason: string): Promise<OpenedLedger> => {
+    writeClusterFile(layout, { ...file, removed: removalReason });
+    return openFenced(removalReason);
   };
   if (file.removed !== '') return openFenced(file.removed);
   if (file.recovering && file.generation < file.recovering.generation) {

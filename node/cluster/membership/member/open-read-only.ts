@@ -22,7 +22,7 @@ export async function openReadOnly(
   identity: LedgerIdentity,
   file: ClusterFile,
   ring: ClusterKeyRing,
-  [obstacle, initialReason]: readonly [WriteBlocker, string],
+  [writeBlocker, initialReason]: readonly [WriteBlocker, string],
 ): Promise<ReadOnlyLedger> {
   const { clusterId, signer } = identity;
   const local = await LevelEventLog.open({ folder: layout.ledger, clusterId, signer, keys: ring.lookUpKey });
@@ -35,7 +35,7 @@ export async function openReadOnly(
     self: file.node,
     quorum: false,
     reason,
-    superseded: obstacle === 'fenced',
+    superseded: writeBlocker === 'fenced',
     members: file.members.map(({ node, name, role, site, peerAddress }) => ({
       node,
       name,
@@ -48,9 +48,9 @@ export async function openReadOnly(
       ackedPosition: null,
       twinHosts: [],
       version: '',
-      reads: 1,
+      maxLogFormat: 1,
     })),
-    former: [],
+    formerMembers: [],
     departure: ring.gateways.departure,
     spoolEpoch: 1,
     leaseUntilNs: 0n,
@@ -69,7 +69,7 @@ export async function openReadOnly(
     renewSpool: rejectNoQuorum,
     isLeader: async () => false,
   };
-  const readOnly = createReadOnlyLog(local, obstacle, () => reason);
+  const readOnly = createReadOnlyLog(local, writeBlocker, () => reason);
   return {
     local,
     log: readOnly,
@@ -97,7 +97,7 @@ export async function openReadOnly(
  * A read-only view of the log, for a gateway that must not record anything now. It uses the local vault, and rejects
  * appends with the given reason.
  */
-function createReadOnlyLog(log: LevelEventLog, obstacle: WriteBlocker, reason: () => string): LocalLog {
+function createReadOnlyLog(log: LevelEventLog, writeBlocker: WriteBlocker, reason: () => string): LocalLog {
   return {
     append: (): Promise<AppendResult> => Promise.reject(new LogError('no-quorum', reason())),
     read: (from, to) => log.read(from, to),
@@ -120,7 +120,7 @@ function createReadOnlyLog(log: LevelEventLog, obstacle: WriteBlocker, reason: (
       quorumHead: null,
       writable: false,
       reason: reason(),
-      obstacle: log.status().obstacle ?? obstacle,
+      writeBlocker: log.status().writeBlocker ?? writeBlocker,
     }),
     close: () => log.close(),
   };

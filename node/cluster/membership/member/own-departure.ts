@@ -71,7 +71,7 @@ export class OwnDeparture {
   }
 
   async #abort({ node, at: startedAt }: Pick<Departure, 'node' | 'at'>, reason: string): Promise<void> {
-    await this.#execute((at) => ({ type: 'GiveUpDeparture', node, startedAt, why: reason, at }));
+    await this.#execute((at) => ({ type: 'AbortDeparture', node, startedAt, reason, at }));
     this.#ports.log.warn({ why: reason }, 'does not leave the cluster');
   }
 

@@ -40,7 +40,7 @@ import { trimEtcd } from '#node/cluster/membership/etcd/trim-etcd.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { ClusterKeyRotation, type KeyRotationPorts } from './cluster-key-rotation.ts';
-import { AuthorityRenewalJob, type RenewalPorts } from './renew-authorities.ts';
+import { CaRenewalJob, type RenewalPorts } from './renew-authorities.ts';
 
 const POLL_MS = 2000;
 const STOP_TIMEOUT_MS = 10_000;
@@ -58,7 +58,7 @@ export class Reconciler {
   readonly #ports: ReconcilerPorts;
   readonly #members: EtcdMembers;
   readonly #health: EtcdHealth;
-  readonly #caRenewal: AuthorityRenewalJob;
+  readonly #caRenewal: CaRenewalJob;
   readonly #keyRotation: ClusterKeyRotation;
   #administration: { readonly endpoints: string; readonly client: EtcdAdministration } | null = null;
   #stopPolling: (() => Promise<void>) | null = null;
@@ -71,7 +71,7 @@ export class Reconciler {
     this.#ports = ports;
     this.#members = new EtcdMembers(ports);
     this.#health = new EtcdHealth(ports.log);
-    this.#caRenewal = new AuthorityRenewalJob(ports);
+    this.#caRenewal = new CaRenewalJob(ports);
     this.#keyRotation = new ClusterKeyRotation(ports);
   }
 
@@ -125,7 +125,7 @@ export class Reconciler {
       await this.#keyRotation.reconcile(cluster);
       await this.#trim(cluster);
       await this.#deleteRedactedArchives(cluster);
-      await this.#renewAuthorities(cluster);
+      await this.#renewCas(cluster);
       this.#reportProblem('');
     } catch (error) {
       const isExpected =
@@ -250,7 +250,7 @@ export class Reconciler {
     }
   }
 
-  async #renewAuthorities(cluster: FormedCluster): Promise<void> {
+  async #renewCas(cluster: FormedCluster): Promise<void> {
     const self = cluster.members.find(({ node }) => node === this.#ports.file().node);
     if (self) await this.#caRenewal.poll(cluster, self, this.administration());
   }

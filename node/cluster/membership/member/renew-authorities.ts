@@ -24,8 +24,8 @@ import {
 import { isVoting } from '#domain/cluster/gateway-role.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import {
-  type AuthorityKeys,
-  createNodeAuthority,
+  type CaKeys,
+  createNodeCa,
   issueCertificates,
 } from '#node/cluster/membership/authorities/issue-certificates.ts';
 import { certificateToPem, ensureNodeKeys } from '#node/cluster/membership/authorities/node-certificates.ts';
@@ -51,16 +51,16 @@ const JOB = 'authority-renewal';
 
 export interface RenewalPorts extends EtcdLocation {
   readonly log: Log;
-  readonly keys: AuthorityKeys;
+  readonly keys: CaKeys;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly gateways: Pick<GatewaysProjection, 'removedKeyIsKnown'>;
+  readonly gateways: Pick<GatewaysProjection, 'needsKeyRotation'>;
   /** Whether this gateway is the leader for the job. */
   isLeader(job: string): Promise<boolean>;
 }
 
 type RenewingCluster = FormedCluster & { readonly renewal: CaRenewal };
 
-export class AuthorityRenewalJob {
+export class CaRenewalJob {
   readonly #ports: RenewalPorts;
   #step = '';
 
@@ -82,7 +82,7 @@ export class AuthorityRenewalJob {
     this.#step = '';
     const { renewal } = cluster;
     if (renewal === null) {
-      const isDue = cluster.areCaKeysExposed && !this.#ports.gateways.removedKeyIsKnown;
+      const isDue = cluster.areCaKeysExposed && !this.#ports.gateways.needsKeyRotation;
       if (isDue && (await this.#ports.isLeader(JOB))) await this.#announce(cluster, self);
       return;
     }
@@ -108,8 +108,7 @@ export class AuthorityRenewalJob {
     const removals = removed.length;
     const atMs = Date.now();
     const context = { clusterId, series: nextCaKeyVersion(authorities, removals), atMs };
-    const createCa = (name: 'gateway' | 'peer' | 'client') =>
-      createNodeAuthority(this.#ports.keys, name, context);
+    const createCa = (name: 'gateway' | 'peer' | 'client') => createNodeCa(this.#ports.keys, name, context);
     const gateway = await createCa('gateway');
     // The CAs of an external etcd belong to its operator.
     const next = external
@@ -188,12 +187,12 @@ export class AuthorityRenewalJob {
   }
 
   /** Administrator credentials issued by these CAs. */
-  async #issueAdminCredentials(self: ClusterMemberState, authorities: FormedCluster['authorities']) {
+  async #issueAdminCredentials(self: ClusterMemberState, cas: FormedCluster['authorities']) {
     const { layout, keys } = this.#ports;
     const credentials = loadEtcdCredentials(layout, 'etcd-root');
     const publicKeys = ensureNodeKeys(layout.cluster, ['etcd-root']);
     const hosts = toMemberHosts(self.node, self);
-    const issued = await issueCertificates(keys, authorities, hosts, publicKeys, Date.now());
+    const issued = await issueCertificates(keys, cas, hosts, publicKeys, Date.now());
     return { ...credentials, certificate: certificateToPem(issued['etcd-root']!) };
   }
 }

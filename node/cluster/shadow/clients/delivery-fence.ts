@@ -16,7 +16,7 @@ import type { ProgressClient } from './progress-client.ts';
 const POLL_MS = 500; // Poll interval for an open fence. It states its own expiry, which nothing can bring forward.
 const CLOSED_POLL_MS = 100;
 const REQUERY_INTERVAL_MS = 1000;
-const GO_VERDICT_TTL_MS = 2000; // How long a `go` verdict is valid, since the message may then have been taken over. Less than the lease margin.
+const PROCEED_VERDICT_TTL_MS = 2000; // How long a `proceed` verdict is valid, since the message may then have been taken over. Less than the lease margin.
 const QUERY_IDS_MAX = 5000;
 
 export interface DeliveryFence {
@@ -83,7 +83,7 @@ export function createDeliveryFence(ports: DeliveryFencePorts): DeliveryFence {
     const cached = cachedVerdicts.get(spoolId);
     if (cached?.verdict === 'drop') return 'drop';
     const ageMs = performance.now() - (cached?.atMs ?? Number.NEGATIVE_INFINITY);
-    if (cached?.verdict === 'go' && ageMs < GO_VERDICT_TTL_MS) return 'go';
+    if (cached?.verdict === 'proceed' && ageMs < PROCEED_VERDICT_TTL_MS) return 'proceed';
     if (ageMs >= REQUERY_INTERVAL_MS) idsToQuery.add(spoolId);
     return 'wait';
   }
@@ -103,11 +103,11 @@ export function createDeliveryFence(ports: DeliveryFencePorts): DeliveryFence {
     verdict(spoolId) {
       refreshFence();
       if (isUnreadable) return 'wait';
-      if (fence === null) return 'go';
+      if (fence === null) return 'proceed';
       if (fence.askUnless !== '' && !spoolId.startsWith(fence.askUnless)) return verdictFromPeer(spoolId);
-      if (isWithinDeadline()) return 'go';
+      if (isWithinDeadline()) return 'proceed';
       const verdict = verdictFromPeer(spoolId);
-      return verdict === 'wait' && closedForMs >= fence.graceMs ? 'go' : verdict;
+      return verdict === 'wait' && closedForMs >= fence.graceMs ? 'proceed' : verdict;
     },
     forget: (spoolId) => void cachedVerdicts.delete(spoolId),
     tick() {

@@ -7,7 +7,7 @@
  */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
-import { departedQueueIds } from '#node/storage/queue/queue-listing.ts';
+import { readRemovedQueueIds } from '#node/storage/queue/queue-listing.ts';
 import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 import { findOriginalFile, listFileNames } from '../owner/local-messages.ts';
 import type { OwnSpool } from '../owner/own-spool.ts';
@@ -41,7 +41,7 @@ export function createAdoptionCleanup(
     const queued = new Set(listFileNames(layout.queueReady).map(extractSpoolId));
     const cleared = new Set(ids.filter((id) => !withOriginal.has(id) && !queued.has(id)));
     ownSpool.reclaim([...cleared]);
-    const staleQueueIds = [...departedQueueIds(layout)].filter((queueId) =>
+    const staleQueueIds = [...readRemovedQueueIds(layout)].filter((queueId) =>
       cleared.has(extractSpoolId(queueId) ?? ''),
     );
     const queueIds = staleQueueIds.filter(isDue);

@@ -22,7 +22,7 @@ import { writePriorProgress } from '../protocol/prior-progress.ts';
 import type { Progress } from '../protocol/shadow-protocol.ts';
 import type { Admission } from './adoption-cleanup.ts';
 import type { CopyStore } from './copy-store.ts';
-import type { OwnerNotes } from './owner-notes.ts';
+import type { OwnerJournal } from './owner-journal.ts';
 import type { SpoolState } from './takeover.ts';
 
 const BATCH_SIZE = 200; // Messages per sync.
@@ -40,7 +40,7 @@ export interface AdoptionPorts {
   readonly layout: Layout;
   readonly self: () => string;
   readonly store: CopyStore;
-  readonly getOwnerNotes: (owner: string) => OwnerNotes;
+  readonly getOwnerJournal: (owner: string) => OwnerJournal;
   /** Requests a grant from the claimant of the owner's spool. Returns null if it does not respond. */
   readonly requestGrant: (
     claimant: string,
@@ -68,7 +68,7 @@ export interface Adoption {
 }
 
 export function createAdoption(ports: AdoptionPorts): Adoption {
-  const { layout, store, getOwnerNotes, log } = ports;
+  const { layout, store, getOwnerJournal, log } = ports;
   let readyFolderSync: Promise<FolderSync> | null = null;
   /** A repeated request must not move a message that is being moved. */
   const moveLock = new Lock();
@@ -86,7 +86,7 @@ export function createAdoption(ports: AdoptionPorts): Adoption {
     const admission = await ports.admit(ids);
     const storedIds = getCopyIds(owner, epoch);
     const owned = admission.owned.filter((id) => storedIds.has(id));
-    await getOwnerNotes(owner).recordAdopted(owned, claimEpoch, ports.self());
+    await getOwnerJournal(owner).recordAdopted(owned, claimEpoch, ports.self());
     await store.discard(owner, owned);
     const admitted = admission.ready.filter((id) => storedIds.has(id));
     await move(owner, epoch, admitted.sort(), claimEpoch); // Oldest first, since ids start with the time.
@@ -99,7 +99,7 @@ export function createAdoption(ports: AdoptionPorts): Adoption {
     ids: readonly string[],
     claimEpoch: number,
   ): Promise<void> {
-    const notes = getOwnerNotes(owner);
+    const notes = getOwnerJournal(owner);
     mkdirSync(layout.spoolReady, { recursive: true, mode: FOLDER_MODE });
     readyFolderSync ??= FolderSync.open(layout.spoolReady);
     for (let offset = 0; offset < ids.length; offset += BATCH_SIZE) {
@@ -130,7 +130,7 @@ export function createAdoption(ports: AdoptionPorts): Adoption {
   /** Returns the copies from this epoch that this gateway may adopt, and discards those granted to others. */
   async function findAdoptable(owner: string, epoch: number, state: SpoolState): Promise<readonly string[]> {
     const storedIds = [...getCopyIds(owner, epoch)];
-    const notes = getOwnerNotes(owner);
+    const notes = getOwnerJournal(owner);
     const alreadyAdopted = storedIds.filter((id) => notes.getAdopter(id) === ports.self());
     const undecided = storedIds.filter((id) => notes.getAdopter(id) === null);
     if (undecided.length === 0 || state.owner === owner) return alreadyAdopted;
@@ -159,7 +159,7 @@ export function createAdoption(ports: AdoptionPorts): Adoption {
           }
         }
         // Includes those from an earlier request whose response was lost.
-        const taken = ids.filter((id) => getOwnerNotes(owner).getAdopter(id) === ports.self());
+        const taken = ids.filter((id) => getOwnerJournal(owner).getAdopter(id) === ports.self());
         const isMoved = store.listEpochs(owner).every((stored) => !taken.some((id) => stored.ids.has(id)));
         if (!isMoved) throw new Error('adopted messages cannot enter the spool yet');
         return taken;

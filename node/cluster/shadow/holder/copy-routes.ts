@@ -34,7 +34,7 @@ import {
 } from '../protocol/shadow-protocol.ts';
 import type { Adoption } from './adoption.ts';
 import { type CopyBody, CopyError, type CopyStore } from './copy-store.ts';
-import type { OwnerNotes } from './owner-notes.ts';
+import type { OwnerJournal } from './owner-journal.ts';
 import type { StandbyTakeover } from './standby-takeover.ts';
 import type { Takeover } from './takeover.ts';
 import type { TakeoverPromises } from './takeover-promises.ts';
@@ -42,7 +42,7 @@ import type { TakeoverPromises } from './takeover-promises.ts';
 export interface CopyRoutesPorts {
   readonly self: () => string;
   readonly store: CopyStore;
-  readonly getOwnerNotes: (owner: string) => OwnerNotes;
+  readonly getOwnerJournal: (owner: string) => OwnerJournal;
   readonly takeover: Takeover;
   readonly standby: Pick<StandbyTakeover, 'respond' | 'recordContact'>;
   readonly promises: TakeoverPromises;
@@ -77,7 +77,7 @@ const FENCED_METHODS: ReadonlySet<string> = new Set<Method<ShadowPort>>([
 ]);
 
 export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
-  const { store, getOwnerNotes, takeover, promises, adoption } = ports;
+  const { store, getOwnerJournal, takeover, promises, adoption } = ports;
 
   function checkEpoch(owner: string, epoch: number): PeerReply | null {
     ports.standby.recordContact(owner);
@@ -92,7 +92,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     if (!isSpoolId(id) || epoch === null || sizeBytes === null) return { status: 400 };
     const rejection = checkEpoch(request.from, epoch);
     if (rejection !== null) return rejection;
-    const notes = getOwnerNotes(request.from);
+    const notes = getOwnerJournal(request.from);
     if (request.headers[OWNED_HEADER] === '1' && !ports.isInLocalSpool(id) && !notes.unclaimed.has(id))
       await notes.recordReturned(id);
     return { status: await storeCopy(request.from, epoch, id, request.body, sizeBytes) };
@@ -123,7 +123,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     body: CopyBody,
     size: number,
   ): Promise<number> {
-    if (ports.isInLocalSpool(id) || getOwnerNotes(owner).getAdopter(id) === ports.self())
+    if (ports.isInLocalSpool(id) || getOwnerJournal(owner).getAdopter(id) === ports.self())
       return STATUS_IN_LOCAL_SPOOL;
     if (!takeover.admitCopy(owner)) return 503;
     try {
@@ -146,7 +146,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     owner: string,
     { since, epoch, ids }: Request<ShadowPort['adopted']>,
   ): Promise<AdoptedResponse> {
-    const notes = getOwnerNotes(owner);
+    const notes = getOwnerJournal(owner);
     returnEpochs.set(owner, epoch);
     const storedIds = new Set<string>();
     for (const stored of store.listEpochs(owner)) {
@@ -171,7 +171,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     const state = takeover.getSpoolState(owner);
     const isClaimant = state !== null && state.owner === ports.self() && state.epoch === epoch;
     if (!isClaimant || (returnEpochs.get(owner) ?? 0) > epoch) return UNAVAILABLE;
-    const notes = getOwnerNotes(owner);
+    const notes = getOwnerJournal(owner);
     const storedIds = new Set<string>();
     for (const stored of store.listEpochs(owner)) for (const id of stored.ids) storedIds.add(id);
     const granted = ids.filter(
@@ -191,7 +191,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     const isStored = (id: string): boolean => store.listEpochs(owner).some((stored) => stored.ids.has(id));
     if (ids.some(isStored)) return UNAVAILABLE;
     // The gateway that first took a message over may since have been removed, along with its notes.
-    const notes = getOwnerNotes(owner);
+    const notes = getOwnerJournal(owner);
     const taken = ids.filter(
       (id) => notes.getAdopter(id, since) !== null || notes.unclaimed.has(id) || ports.owns(id),
     );
@@ -203,7 +203,7 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
    * its own or done.
    */
   async function discardObsoleteCopies(owner: string, epoch: number): Promise<void> {
-    const notes = getOwnerNotes(owner);
+    const notes = getOwnerJournal(owner);
     for (const stored of store.listEpochs(owner)) {
       if (stored.epoch >= epoch) continue;
       const unadopted = [...stored.ids].filter((id) => notes.getAdopter(id) === null);
@@ -213,14 +213,14 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
 
   const handlers: ShadowHandlers = {
     async discard({ ids }, { from }) {
-      const notes = getOwnerNotes(from);
+      const notes = getOwnerJournal(from);
       // A discard issued before a takeover may arrive after it. Messages adopted here no longer belong to the owner.
       const unadopted = ids.filter((id) => notes.getAdopter(id) !== ports.self());
       await store.discard(from, unadopted);
       notes.forgetProgress(unadopted);
     },
     async progress({ progress }, { from }) {
-      await getOwnerNotes(from).addProgress(progress);
+      await getOwnerJournal(from).addProgress(progress);
     },
     /** Lists the requester's copies that are stored here. */
     async held({ epoch }, { from, path }) {

@@ -7,7 +7,7 @@ import type { SidePorts } from '../protocol/shadow-ports.ts';
 import { type AdoptionPorts, createAdoption } from './adoption.ts';
 import { type CopyRoutesPorts, copyRoutes } from './copy-routes.ts';
 import { CopyStore } from './copy-store.ts';
-import { OwnerNotes } from './owner-notes.ts';
+import { OwnerJournal } from './owner-journal.ts';
 import { StandbyTakeover, type StandbyTakeoverPorts } from './standby-takeover.ts';
 import { Takeover } from './takeover.ts';
 import { createTakeoverPromises } from './takeover-promises.ts';
@@ -16,7 +16,7 @@ export interface HolderSide {
   readonly store: CopyStore;
   readonly takeover: Takeover;
   readonly standby: StandbyTakeover;
-  readonly getOwnerNotes: (owner: string) => OwnerNotes;
+  readonly getOwnerJournal: (owner: string) => OwnerJournal;
   readonly routes: readonly PeerRoute[];
   sweepNotes(): Promise<void>;
   stop(): Promise<void>;
@@ -35,9 +35,9 @@ export function createHolderSide(
 ): HolderSide {
   const { settings, layout, log, cluster, client, view, nowNs, bootId } = ports;
   const store = new CopyStore(layout.shadow, settings.receive.freeBytesMin);
-  const notes = new Map<string, OwnerNotes>();
-  const getOwnerNotes = (owner: string): OwnerNotes => {
-    const ownerNotes = notes.get(owner) ?? new OwnerNotes(store.ownerFolder(owner));
+  const notes = new Map<string, OwnerJournal>();
+  const getOwnerJournal = (owner: string): OwnerJournal => {
+    const ownerNotes = notes.get(owner) ?? new OwnerJournal(store.ownerFolder(owner));
     notes.set(owner, ownerNotes);
     return ownerNotes;
   };
@@ -46,7 +46,7 @@ export function createHolderSide(
     layout,
     self,
     store,
-    getOwnerNotes,
+    getOwnerJournal,
     async requestGrant(claimant, owner, epoch, ids, copyEpoch) {
       const chunks = await callInBatches(ids, async (chunk) => {
         const query = { of: owner, epoch, ids: chunk };
@@ -71,7 +71,7 @@ export function createHolderSide(
     nowNs,
   });
   const recordPreviousClaimant = (owner: string, epoch: number, previousClaimant: string): Promise<void> =>
-    getOwnerNotes(owner).recordClaim(epoch, previousClaimant);
+    getOwnerJournal(owner).recordClaim(epoch, previousClaimant);
   const takeover = new Takeover({
     cluster,
     store,
@@ -83,15 +83,15 @@ export function createHolderSide(
   const standby = new StandbyTakeover({
     view,
     nowNs,
-    getOwnerNotes,
+    getOwnerJournal,
     getMessageStates,
     settledEpoch,
     log,
-    afterMs: () => settings.cluster.takeoverAfterMs,
+    takeoverAfterMs: () => settings.cluster.takeoverAfterMs,
     nowMs: Date.now,
     listCopyIds: (owner) => [...new Set(store.listEpochs(owner).flatMap(({ ids }) => [...ids]))],
     canClaim: promises.canClaim,
-    take: adoption.adoptByIds,
+    adopt: adoption.adoptByIds,
     async returnToOwner(owner, ids) {
       await relinquish(ids);
       await store.discard(owner, ids);
@@ -103,11 +103,11 @@ export function createHolderSide(
     store,
     takeover,
     standby,
-    getOwnerNotes,
+    getOwnerJournal,
     routes: copyRoutes({
       self,
       store,
-      getOwnerNotes,
+      getOwnerJournal,
       takeover,
       standby,
       promises,
@@ -115,7 +115,7 @@ export function createHolderSide(
       ...ownerCallbacks,
     }),
     async sweepNotes() {
-      for (const owner of store.ownersOnDisk()) getOwnerNotes(owner).sweep((id) => store.has(owner, id));
+      for (const owner of store.ownersOnDisk()) getOwnerJournal(owner).sweep((id) => store.has(owner, id));
     },
     async stop() {
       await standby.close();

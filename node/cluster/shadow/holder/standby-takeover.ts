@@ -20,13 +20,13 @@ import {
   type UnclaimedResponse,
 } from '../protocol/shadow-protocol.ts';
 import { STANDBY_CHECK_MS, STEP_MS_MAX } from '../protocol/timing.ts';
-import type { OwnerNotes } from './owner-notes.ts';
+import type { OwnerJournal } from './owner-journal.ts';
 
 const NS_PER_MS = 1_000_000n;
 const SILENCE_THRESHOLD_MS = 3 * STANDBY_CHECK_MS; // From here on, the status reports the voter as silent.
 
 export type UnclaimedNotes = Pick<
-  OwnerNotes,
+  OwnerJournal,
   | 'unclaimed'
   | 'recordUnclaimed'
   | 'recordKept'
@@ -39,16 +39,16 @@ export type UnclaimedNotes = Pick<
 
 export interface StandbyTakeoverPorts {
   readonly view: () => ClusterView | null;
-  readonly afterMs: () => number | 'never';
+  readonly takeoverAfterMs: () => number | 'never';
   readonly nowNs: () => bigint;
   readonly nowMs: () => number;
-  readonly getOwnerNotes: (owner: string) => UnclaimedNotes;
+  readonly getOwnerJournal: (owner: string) => UnclaimedNotes;
   /** The ids of the copies held for this owner. */
   readonly listCopyIds: (owner: string) => readonly string[];
   /** False while a promise to the owner is in force. */
   readonly canClaim: (owner: string) => boolean;
   /** Moves these copies into the local spool. If it rejects, it is retried. */
-  readonly take: (owner: string, ids: readonly string[]) => Promise<unknown>;
+  readonly adopt: (owner: string, ids: readonly string[]) => Promise<unknown>;
   /** In the order of the ids. */
   readonly getMessageStates: (ids: readonly string[]) => Promise<MessageState[]>;
   /** Removes these messages, and their copies if they have not been moved yet. */
@@ -95,45 +95,45 @@ export class StandbyTakeover {
 
   /** True once the voter has been silent for long enough. This gateway then delivers everything that it has. */
   get isAlone(): boolean {
-    const { afterMs, view, getOwnerNotes, canClaim } = this.#ports;
+    const { takeoverAfterMs, view, getOwnerJournal, canClaim } = this.#ports;
     const voter = this.#voter();
-    const limitMs = afterMs();
+    const limitMs = takeoverAfterMs();
     if (voter === null || limitMs === 'never' || this.#silentMs < limitMs || view()?.quorum) return false;
-    return getOwnerNotes(voter).ownerSupportsUnclaimed && canClaim(voter);
+    return getOwnerJournal(voter).ownerSupportsUnclaimed && canClaim(voter);
   }
 
   /** Ignores removed owners, which query their messages when they rejoin (hand-back.ts). */
   isUnclaimed(id: string): boolean {
-    return this.#otherGateways().some((owner) => this.#ports.getOwnerNotes(owner).unclaimed.has(id));
+    return this.#otherGateways().some((owner) => this.#ports.getOwnerJournal(owner).unclaimed.has(id));
   }
 
   status(): Pick<ShadowCounts, 'takeover' | 'takenOver'> {
-    const { getOwnerNotes } = this.#ports;
+    const { getOwnerJournal } = this.#ports;
     const takenOver = this.#otherGateways().reduce(
-      (sum, owner) => sum + getOwnerNotes(owner).unclaimed.size,
+      (sum, owner) => sum + getOwnerJournal(owner).unclaimed.size,
       0,
     );
     return { takeover: this.#takeoverStatus(), takenOver };
   }
 
   #takeoverStatus(): ShadowCounts['takeover'] {
-    const { afterMs, view, getOwnerNotes } = this.#ports;
+    const { takeoverAfterMs, view, getOwnerJournal } = this.#ports;
     const node = this.#voter();
     if (node === null || view()?.quorum) return null;
     if (this.isAlone) return { node, outlook: 'done', atMs: null };
     if (this.#silentMs < SILENCE_THRESHOLD_MS) return null;
-    if (afterMs() === 'never') return { node, outlook: 'never', atMs: null };
-    if (!getOwnerNotes(node).ownerSupportsUnclaimed) return { node, outlook: 'older-release', atMs: null };
+    if (takeoverAfterMs() === 'never') return { node, outlook: 'never', atMs: null };
+    if (!getOwnerJournal(node).ownerSupportsUnclaimed) return { node, outlook: 'older-release', atMs: null };
     return { node, outlook: 'due', atMs: this.#dueAtMs };
   }
 
   /** Call several times a second. */
   tick(): void {
-    const { nowNs, nowMs, afterMs, view, log } = this.#ports;
+    const { nowNs, nowMs, takeoverAfterMs, view, log } = this.#ports;
     const stepMs = Math.min(Number((nowNs() - this.#lastTickNs) / NS_PER_MS), STEP_MS_MAX);
     this.#lastTickNs = nowNs();
     this.#silentMs = this.#voter() === null || view()?.quorum ? 0 : this.#silentMs + stepMs;
-    const limitMs = afterMs();
+    const limitMs = takeoverAfterMs();
     const dueAtMs = limitMs === 'never' ? 0 : nowMs() + Math.max(0, limitMs - this.#silentMs);
     if (Math.abs(dueAtMs - this.#dueAtMs) > STEP_MS_MAX) this.#dueAtMs = dueAtMs; // Jitter would rewrite the counts.
     if (this.#isAdopting) return;
@@ -147,15 +147,15 @@ export class StandbyTakeover {
   }
 
   async #adopt(): Promise<void> {
-    const { getOwnerNotes, listCopyIds, take, log } = this.#ports;
+    const { getOwnerJournal, listCopyIds, adopt, log } = this.#ports;
     const voter = this.#voter();
     const due = voter !== null && this.isAlone ? listCopyIds(voter) : [];
-    if (voter !== null && due.length > 0) await getOwnerNotes(voter).recordUnclaimed(due, this.#self());
+    if (voter !== null && due.length > 0) await getOwnerJournal(voter).recordUnclaimed(due, this.#self());
     for (const owner of this.#otherGateways()) {
-      const { unclaimed } = getOwnerNotes(owner);
+      const { unclaimed } = getOwnerJournal(owner);
       const ids = unclaimed.size === 0 ? [] : listCopyIds(owner).filter((id) => unclaimed.has(id));
       if (ids.length === 0) continue;
-      await take(owner, ids);
+      await adopt(owner, ids);
       log.warn({ owner, mails: ids.length }, 'messages of the silent voter adopted without a majority');
     }
   }
@@ -166,11 +166,18 @@ export class StandbyTakeover {
 
   /** Applies the owner's decision, and lists the messages that still need one. */
   respond(owner: string, { epoch, yourEpoch, decision }: UnclaimedRequest): Promise<UnclaimedResponse> {
-    const { getOwnerNotes, getMessageStates, returnToOwner, settledEpoch, isOutdated, newRoundId, afterMs } =
-      this.#ports;
+    const {
+      getOwnerJournal,
+      getMessageStates,
+      returnToOwner,
+      settledEpoch,
+      isOutdated,
+      newRoundId,
+      takeoverAfterMs,
+    } = this.#ports;
     this.recordContact(owner);
     return this.#lock.run(async () => {
-      const notes = getOwnerNotes(owner);
+      const notes = getOwnerJournal(owner);
       await notes.recordOwnerSupport();
       if (decision && decision.round === this.#rounds.get(owner) && !isOutdated(owner, epoch)) {
         const isUndecided = (id: string): boolean => notes.unclaimed.has(id);
@@ -187,7 +194,7 @@ export class StandbyTakeover {
       const ids = [...notes.unclaimed].slice(0, UNCLAIMED_MAX);
       const waiting = new Set(ids.length === 0 ? [] : this.#ports.listCopyIds(owner));
       const states = ids.length === 0 ? [] : await getMessageStates(ids);
-      const limitMs = afterMs();
+      const limitMs = takeoverAfterMs();
       return {
         afterMs: limitMs === 'never' ? null : limitMs,
         round,

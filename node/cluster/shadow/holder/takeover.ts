@@ -121,9 +121,9 @@ export class Takeover {
   }
 
   /** Includes removed gateways, whose accepted messages must still be delivered. */
-  #findGateway(node: string): ClusterView['former'][number] | undefined {
-    const { members = [], former = [] } = this.#view ?? {};
-    return [...members, ...former].find((member) => member.node === node);
+  #findGateway(node: string): ClusterView['formerMembers'][number] | undefined {
+    const { members = [], formerMembers = [] } = this.#view ?? {};
+    return [...members, ...formerMembers].find((member) => member.node === node);
   }
 
   #isGone(node: string): boolean {

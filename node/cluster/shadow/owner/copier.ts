@@ -106,7 +106,7 @@ export function createCopier(ports: CopierPorts): Copier {
   async function tryCopy(
     copy: Omit<CopyRequest, 'epoch' | 'body'>,
     body: () => Uint8Array | Readable,
-  ): Promise<'copied' | 'rejected' | 'in-local-spool' | 'failed' | 'silent' | 'unsent' | 'deposed'> {
+  ): Promise<'copied' | 'rejected' | 'in-local-spool' | 'failed' | 'no-response' | 'unsent' | 'deposed'> {
     const epoch = ports.epoch();
     if (epoch === null) return 'rejected';
     try {
@@ -120,7 +120,7 @@ export function createCopier(ports: CopierPorts): Copier {
       return response.status === 500 ? 'failed' : 'rejected'; // An internal error may occur after the copy was stored.
     } catch (error) {
       if (!isPeerError(error)) throw error;
-      return error.isUnsent ? 'unsent' : 'silent';
+      return error.isUnsent ? 'unsent' : 'no-response';
     }
   }
 
@@ -167,7 +167,7 @@ export function createCopier(ports: CopierPorts): Copier {
         if (outcome !== 'rejected') ports.discard(node, spoolId);
         mayExist ||= outcome !== 'rejected' && outcome !== 'unsent';
         backoffUntil.set(node, deadlineIn(BACKOFF_MS));
-        if (outcome !== 'silent' && outcome !== 'unsent')
+        if (outcome !== 'no-response' && outcome !== 'unsent')
           rejectsUntil.set(node, deadlineIn(REJECTED_RETRY_MS));
         else if (!unresponsiveSince.has(node)) unresponsiveSince.set(node, startedNs);
       }

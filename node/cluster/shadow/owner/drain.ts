@@ -20,7 +20,7 @@ import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { followRunLevel } from '#node/platform/levels/run-level.ts';
+import { watchRunLevel } from '#node/platform/levels/run-level.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
@@ -50,7 +50,7 @@ export interface DrainPorts {
   readonly registry: MessageRegistry;
   readonly notifier: Pick<HolderNotifier, 'progress' | 'flush'>;
   /** Returns the messages that the holder has adopted, or null if it does not respond. */
-  readonly requestTake: (holder: string, ids: readonly string[]) => Promise<readonly string[] | null>;
+  readonly requestAdoption: (holder: string, ids: readonly string[]) => Promise<readonly string[] | null>;
   /** Returns the messages that other gateways own after the removal of `holder`, or null if not all of them know yet. */
   readonly querySuccessors: (holder: string, ids: readonly string[]) => Promise<readonly string[] | null>;
   /** Drops messages that now belong to another gateway. */
@@ -86,7 +86,7 @@ export class Drain {
   /** Messages that were idle at the last poll. */
   #idle = new Set<string>();
   readonly #holds: DrainHolds;
-  readonly #runLevel: ReturnType<typeof followRunLevel>;
+  readonly #runLevel: ReturnType<typeof watchRunLevel>;
 
   constructor(ports: DrainPorts) {
     this.#ports = ports;
@@ -94,7 +94,7 @@ export class Drain {
     this.#handoverFile = join(ports.layout.shadow, 'handing.json');
     this.#draining = existsSync(this.#markerFile);
     this.#holds = new DrainHolds(ports.layout, join(ports.layout.shadow, 'on-hold.json'));
-    this.#runLevel = followRunLevel(ports.layout, ports.log);
+    this.#runLevel = watchRunLevel(ports.layout, ports.log);
     this.#handover = readHandover(this.#handoverFile);
   }
 
@@ -245,9 +245,9 @@ export class Drain {
   }
 
   async #completeHandover(handover: Handover): Promise<void> {
-    const { registry, requestTake, isMember, relinquish, onPossibleDuplicates, log } = this.#ports;
+    const { registry, requestAdoption, isMember, relinquish, onPossibleDuplicates, log } = this.#ports;
     const { holder, ids } = handover;
-    const response = await requestTake(holder, ids);
+    const response = await requestAdoption(holder, ids);
     if (response === null && isMember(holder)) return this.#reportUnresponsive(holder);
     const taken = response ?? (await this.#queryAfterHolderRemoval(handover));
     if (taken === null) return this.#reportUnresponsive(holder);

@@ -36,7 +36,7 @@ export interface MessageEntry {
   /** The entries of `queued` that `send` added: reports and follow-ups to a delivery. */
   readonly reportQueueIds: Set<string>;
   /** The entries of `queued` that have left the queue. */
-  readonly left: Set<string>;
+  readonly dequeued: Set<string>;
   /** `<queueId> <address>` */
   readonly delivered: Set<string>;
   /** Part of it was quarantined, so only the disk can show when it is done. */
@@ -98,7 +98,7 @@ export class MessageRegistry {
       recipients: null,
       queued: new Set(),
       reportQueueIds: new Set(),
-      left: new Set(),
+      dequeued: new Set(),
       delivered: new Set(),
       hasQuarantinedPart: false,
       priorProgress: null,
@@ -154,10 +154,10 @@ export class MessageRegistry {
   }
 
   /** Applies a notification and returns its effect on the message. */
-  apply(notification: ProgressNotification): 'nothing' | 'progress' | 'done' {
+  apply(notification: ProgressNotification): 'unchanged' | 'progress' | 'done' {
     const { spoolId } = notification;
     const message = this.#messages.get(spoolId);
-    if (!message) return 'nothing';
+    if (!message) return 'unchanged';
     switch (notification.type) {
       case 'decided':
         // A second decision concerns a released part. The first still applies to the other recipients.
@@ -170,14 +170,14 @@ export class MessageRegistry {
       case 'reported':
         message.queued.add(notification.queueId);
         message.reportQueueIds.add(notification.queueId);
-        if (!notification.bounced) return 'nothing';
+        if (!notification.bounced) return 'unchanged';
         this.addProgress({ spoolId, recipients: [], left: bouncedMarkers(notification.bounced) });
         break;
       case 'delivered':
         for (const address of notification.to) message.delivered.add(`${notification.queueId} ${address}`);
         break;
-      case 'gone':
-        message.left.add(notification.queueId);
+      case 'dequeued':
+        message.dequeued.add(notification.queueId);
         break;
     }
     return isDone(message) ? 'done' : 'progress';
@@ -192,13 +192,13 @@ export class MessageRegistry {
   currentProgress(id: string): Progress | null {
     const message = this.#messages.get(id);
     if (!message) return null;
-    const pending = [...message.reportQueueIds.difference(message.left)];
+    const pending = [...message.reportQueueIds.difference(message.dequeued)];
     const recipients = (message.recipients ?? [])
       .filter((recipient) => isRecipientDone(message, recipient, pending.length === 0))
       .map(({ recipient }) => recipient);
     // An entry does not count as done while its bounce is queued.
     const failed = new Set(pending.map(parseBouncedQueueId));
-    const left = [...message.left].filter((queueId) => !failed.has(queueId));
+    const left = [...message.dequeued].filter((queueId) => !failed.has(queueId));
     if (recipients.length > 0 || message.priorProgress?.recipients.length) left.push(PER_RECIPIENT);
     const progress = mergeProgress(message.priorProgress, { spoolId: id, recipients, left });
     // Frees the notices that have been sent.
@@ -238,9 +238,9 @@ function mergeRecipients(
   return [...merged.values()];
 }
 
-function isDone({ recipients, hasQuarantinedPart, queued, left }: MessageEntry): boolean {
+function isDone({ recipients, hasQuarantinedPart, queued, dequeued }: MessageEntry): boolean {
   if (recipients === null || hasQuarantinedPart) return false;
-  for (const queueId of queued) if (!left.has(queueId)) return false;
+  for (const queueId of queued) if (!dequeued.has(queueId)) return false;
   return true;
 }
 
@@ -254,6 +254,6 @@ function isRecipientDone(
   isReported: boolean,
 ): boolean {
   const isFinished = ({ queueId, deliverTo }: DecidedRecipient['copies'][number]): boolean =>
-    message.delivered.has(`${queueId} ${deliverTo}`) || (isReported && message.left.has(queueId));
+    message.delivered.has(`${queueId} ${deliverTo}`) || (isReported && message.dequeued.has(queueId));
   return !isIncomplete && copies.every(isFinished);
 }

@@ -4,7 +4,7 @@
  * the holder.
  */
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import { type MessageAction, mailStream, messageActionsDecider } from '#domain/mail/message-actions.ts';
+import { type MessageAction, messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import { unprocessedQueueId } from '#node/storage/spool/spool-id.ts';
@@ -38,7 +38,7 @@ export async function loadOperatorActions(
   const outcomes = new Map<string, 'deleted' | 'bounced' | 'released'>();
   const deletedQueueIds: string[] = [];
   const released: string[] = [];
-  for (const stored of await ledger.readStream(mailStream(spoolId))) {
+  for (const stored of await ledger.readStream(messageStream(spoolId))) {
     if (!RELEVANT_EVENT_TYPES.has(stored.kind)) continue;
     const action = decodeEvent<MessageAction>(messageActionsDecider, stored);
     const { type, part, recipients } = action;

@@ -254,12 +254,12 @@ export class OwnSpool {
   verdict(id: string): Verdict {
     if (this.#dropped.has(id)) return 'drop';
     const { registry, standbyCheck, isAlone, nowNs } = this.#ports;
-    if (isInternalNoticeId(id)) return 'go'; // Even a removed gateway must be able to send its alerts.
+    if (isInternalNoticeId(id)) return 'proceed'; // Even a removed gateway must be able to send its alerts.
     if (this.#view?.superseded || this.#idsBeforeRemoval.has(id)) return 'wait';
-    if (isSharedNoticeId(id)) return 'go'; // A notification that has a copy is named after it.
-    if (isAlone() || registry.get(id)?.neverCopied) return 'go';
+    if (isSharedNoticeId(id)) return 'proceed'; // A notification that has a copy is named after it.
+    if (isAlone() || registry.get(id)?.neverCopied) return 'proceed';
     if (this.isInDoubt(id) || standbyCheck.blocks(id)) return 'wait';
-    return nowNs() < this.#ownedUntilNs() || !this.#mayHaveCopy(id) ? 'go' : 'wait';
+    return nowNs() < this.#ownedUntilNs() || !this.#mayHaveCopy(id) ? 'proceed' : 'wait';
   }
 
   #mayHaveCopy(id: string): boolean {

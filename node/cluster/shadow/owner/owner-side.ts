@@ -65,7 +65,10 @@ export function createOwnerSide(ports: SidePorts, holderCallbacks: HolderCallbac
   const registry = new MessageRegistry(nowNs);
   const epoch = (): number | null => ownSpool.epoch();
   const onDeposed = (currentEpoch: number, owner: string): void => ownSpool.onDeposed(currentEpoch, owner);
-  const requestTake = async (holder: string, ids: readonly string[]): Promise<readonly string[] | null> => {
+  const requestAdoption = async (
+    holder: string,
+    ids: readonly string[],
+  ): Promise<readonly string[] | null> => {
     const currentEpoch = epoch();
     if (currentEpoch === null) return null;
     const response = await callGateway(client, holder, 'take', { epoch: currentEpoch, ids }, { onDeposed });
@@ -184,7 +187,7 @@ export function createOwnerSide(ports: SidePorts, holderCallbacks: HolderCallbac
     layout,
     registry,
     notifier,
-    requestTake,
+    requestAdoption,
     querySuccessors: (holder, ids) => queryTakenOver(ports, holder, Number.MAX_SAFE_INTEGER, ids),
     scheduleReconcile: () => reconciler.scheduleReconcile(),
     async relinquish(ids) {
@@ -210,7 +213,7 @@ export function createOwnerSide(ports: SidePorts, holderCallbacks: HolderCallbac
       const options = { segment: 'all', onDeposed } as const;
       return (await callGateway(client, node, 'held', { epoch: currentEpoch }, options))?.ids ?? null;
     },
-    requestTake: (node, ids) => callInBatches(ids, (chunk) => requestTake(node, chunk)),
+    requestAdoption: (node, ids) => callInBatches(ids, (chunk) => requestAdoption(node, chunk)),
     onSettled: () => reconciler.scheduleReconcile(),
   });
   return {
@@ -290,7 +293,7 @@ async function queryAdopted(
  *
  * Queue entries are removed by a command to `send`, because only it knows which are being delivered.
  */
-function dropMessages(layout: Layout, ids: ReadonlySet<string>, by: string, nowMs: number): void {
+function dropMessages(layout: Layout, ids: ReadonlySet<string>, actor: string, nowMs: number): void {
   for (const folder of [layout.spoolReady, layout.spoolRetained, layout.spoolQuarantine, layout.spoolDone]) {
     for (const name of listFileNames(folder)) {
       if (ids.has(extractSpoolId(name) ?? '')) rmSync(join(folder, name), { force: true });
@@ -299,6 +302,6 @@ function dropMessages(layout: Layout, ids: ReadonlySet<string>, by: string, nowM
   for (const name of listFileNames(layout.queueReady)) {
     const queueId = parseQueueFileName(name);
     if (queueId === null || !ids.has(extractSpoolId(name) ?? '')) continue;
-    submitQueueCommand(layout, { command: 'delete', queueId, by }, nowMs);
+    submitQueueCommand(layout, { command: 'delete', queueId, by: actor }, nowMs);
   }
 }

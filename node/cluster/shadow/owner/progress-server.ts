@@ -27,7 +27,7 @@ export interface ProgressServerPorts
   /** Whether the gateway accepts mail; null until the state of the cluster is known. */
   readonly accepting: () => boolean | null;
   /** Whether no other gateway responds. */
-  readonly lacksHolder: () => boolean;
+  readonly lacksReplicaTarget: () => boolean;
   readonly isSuperseded: () => boolean;
   readonly log: Log;
 }
@@ -39,8 +39,8 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
   let outcomeTimer: NodeJS.Timeout | undefined;
 
   function isOnlyQueued(spoolId: string): boolean {
-    const { hasQuarantinedPart: wasQuarantined, delivered, left } = registry.get(spoolId)!;
-    return !wasQuarantined && delivered.size + left.size === 0;
+    const { hasQuarantinedPart, delivered, dequeued } = registry.get(spoolId)!;
+    return !hasQuarantinedPart && delivered.size + dequeued.size === 0;
   }
 
   /** Delays sending the outcome, because most messages are delivered before their holder needs it. */
@@ -85,7 +85,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
       )
         scheduleOutcome(notification.spoolId);
       else if (result === 'progress') changed.add(notification.spoolId);
-      if (notification.type === 'gone' && registry.get(notification.spoolId)?.hasQuarantinedPart)
+      if (notification.type === 'dequeued' && registry.get(notification.spoolId)?.hasQuarantinedPart)
         reconciler.scheduleReconcile();
     }
     // Send progress once per batch, since most messages finish before the holder needs it.
@@ -93,7 +93,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
     changed.clear();
   }
 
-  const onFault = (error: unknown, method: string): void =>
+  const onError = (error: unknown, method: string): void =>
     log.error({ method, error: (error as Error).stack }, 'fault');
   const servers: IpcServer[] = [
     await startIpcServer<ShadowCalls>(layout.shadowSocket, {
@@ -101,9 +101,9 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
         copy,
         canCopy: () => copier.canCopy(),
         accepting: ports.accepting,
-        lacksHolder: ports.lacksHolder,
+        lacksReplicaTarget: ports.lacksReplicaTarget,
       },
-      onFault,
+      onError,
     }),
     await startIpcServer<ProgressCalls>(layout.progressSocket, {
       calls: {
@@ -113,7 +113,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
           verdicts: ids.map((id) => (ports.drain.isHandingOver(id) ? 'wait' : ownSpool.verdict(id))),
         }),
       },
-      onFault,
+      onError,
     }),
   ];
   return {

@@ -41,7 +41,7 @@ export interface RestoredSpoolPorts {
   readonly view: () => ClusterView | null;
   /** The copies that it holds for this gateway, including those from before a takeover of its spool. */
   readonly queryCopies: (node: string) => Promise<readonly string[] | null>;
-  readonly requestTake: (node: string, ids: readonly string[]) => Promise<readonly string[] | null>;
+  readonly requestAdoption: (node: string, ids: readonly string[]) => Promise<readonly string[] | null>;
   readonly onSettled: () => void;
   readonly log: Log;
 }
@@ -82,13 +82,13 @@ export class RestoredSpool {
   }
 
   async #settle(node: string): Promise<void> {
-    const { layout, queryCopies, requestTake, onSettled, log } = this.#ports;
+    const { layout, queryCopies, requestAdoption, onSettled, log } = this.#ports;
     const remoteIds = await queryCopies(node);
     if (remoteIds === null || this.#state === null) return;
     const inBackup = new Set(this.#state.ids);
     const missing = remoteIds.filter((id) => !inBackup.has(id));
     if (missing.length > 0) {
-      const taken = await requestTake(node, missing);
+      const taken = await requestAdoption(node, missing);
       if (taken?.length)
         log.warn({ node, mails: taken.length }, 'messages newer than the backup were taken over');
       return; // The next round sees whether any are left.

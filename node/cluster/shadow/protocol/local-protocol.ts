@@ -18,7 +18,7 @@ export interface ShadowCalls {
   /** Whether the gateway accepts mail; null until the state of the cluster is known. */
   accepting(): boolean | null;
   /** Whether no other gateway responds. */
-  lacksHolder(): boolean;
+  lacksReplicaTarget(): boolean;
 }
 
 export interface CopyRequest {
@@ -66,8 +66,8 @@ export type ProgressNotification =
       readonly queueId: string;
       readonly bounced?: readonly string[];
     }
-  /** From `send`: this queue entry is gone. */
-  | { readonly type: 'gone'; readonly spoolId: string; readonly queueId: string };
+  /** From `send`: this entry has left the queue. */
+  | { readonly type: 'dequeued'; readonly spoolId: string; readonly queueId: string };
 
 /** For `send` and `protect`. */
 export interface ProgressCalls {
@@ -79,7 +79,7 @@ export interface ProgressCalls {
 }
 
 /** `drop`: another gateway has the message. `wait`: not known yet. */
-export type Verdict = 'go' | 'wait' | 'drop';
+export type Verdict = 'proceed' | 'wait' | 'drop';
 
 export interface VerdictsReply {
   /** In the order of the ids. */

@@ -15,7 +15,7 @@ const uncopiedSchema = z.object({
   withoutOriginal: z.number().int().nonnegative(),
 });
 
-export type Uncopied = z.infer<typeof uncopiedSchema>;
+export type UncopiedMessages = z.infer<typeof uncopiedSchema>;
 
 export const describeUncopyable = (count: number): string =>
   `${count === 1 ? '1 message' : `${count} messages`} cannot be copied (queued before the cluster existed or was fully upgraded, or with spool.shadow: off): deliver, bounce or delete ${count === 1 ? 'it' : 'them'}`;
@@ -27,13 +27,20 @@ export function uncopiedRoute(ports: {
   async function handle(): ReturnType<PeerRoute['handle']> {
     const ids = ports.uncopied();
     const withoutOriginal = ids.filter((id) => ports.lacksOriginal(id)).length;
-    return jsonReply({ count: ids.length, ids: ids.slice(0, IDS_MAX), withoutOriginal } satisfies Uncopied);
+    return jsonReply({
+      count: ids.length,
+      ids: ids.slice(0, IDS_MAX),
+      withoutOriginal,
+    } satisfies UncopiedMessages);
   }
   return { method: 'GET', prefix: 'uncopied', handle };
 }
 
 /** Null when the gateway does not respond, or runs an earlier release. */
-export function fetchUncopied(client: Pick<PeerClient, 'request'>, node: string): Promise<Uncopied | null> {
+export function fetchUncopied(
+  client: Pick<PeerClient, 'request'>,
+  node: string,
+): Promise<UncopiedMessages | null> {
   const request = { method: 'GET', path: '/uncopied', timeoutMs: UNCOPIED_TIMEOUT_MS } as const;
   return queryJson(client, node, request, uncopiedSchema);
 }

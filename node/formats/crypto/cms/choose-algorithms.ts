@@ -36,7 +36,7 @@ export function chooseEncryptionAlgorithms(
     recipients: recipients.map(({ certificate, capabilities }) => ({
       certificate,
       transport: chooseTransport(certificate, capabilities ?? []),
-      namedBy: 'issuer-and-serial',
+      identifierType: 'issuer-and-serial',
     })),
   };
 }

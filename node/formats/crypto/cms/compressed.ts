@@ -20,7 +20,7 @@ export interface CompressedSource {
 }
 
 export interface CompressedReport {
-  readonly outcome: 'opened' | 'failed';
+  readonly outcome: 'decompressed' | 'failed';
   readonly reason: 'malformed' | 'unsupported-algorithm' | 'too-large' | null;
   readonly contentType: string | null;
   /** The decompressed size, to be deducted from the budget even on failure. */
@@ -33,7 +33,7 @@ export async function readCompressed(source: CompressedSource): Promise<Compress
   let contentType: string | null = null;
   let contentBytes = 0;
   const report = (reason: CompressedReport['reason']): CompressedReport => {
-    return { outcome: reason === null ? 'opened' : 'failed', reason, contentType, contentBytes };
+    return { outcome: reason === null ? 'decompressed' : 'failed', reason, contentType, contentBytes };
   };
   try {
     if (enterContentInfo(stream) !== OID.compressedData) return report('malformed');

@@ -27,20 +27,20 @@ export type ContentAlgorithm = BuiltInAlgorithm | `added:${string}`;
 interface CipherSpec {
   readonly oid: string;
   /** The display name. */
-  readonly text: string;
+  readonly displayName: string;
   readonly cipher: BuiltInAlgorithm | 'aes-192-gcm' | 'des-ede3-cbc';
   readonly keyBytes: 16 | 24 | 32;
-  readonly strength: 'fine' | 'weak';
+  readonly strength: 'strong' | 'weak';
 }
 
 const CIPHERS: readonly CipherSpec[] = [
-  { oid: OID.aes128Cbc, text: 'AES-128-CBC', cipher: 'aes-128-cbc', keyBytes: 16, strength: 'fine' },
-  { oid: OID.aes192Cbc, text: 'AES-192-CBC', cipher: 'aes-192-cbc', keyBytes: 24, strength: 'fine' },
-  { oid: OID.aes256Cbc, text: 'AES-256-CBC', cipher: 'aes-256-cbc', keyBytes: 32, strength: 'fine' },
-  { oid: OID.aes128Gcm, text: 'AES-128-GCM', cipher: 'aes-128-gcm', keyBytes: 16, strength: 'fine' },
-  { oid: OID.aes192Gcm, text: 'AES-192-GCM', cipher: 'aes-192-gcm', keyBytes: 24, strength: 'fine' },
-  { oid: OID.aes256Gcm, text: 'AES-256-GCM', cipher: 'aes-256-gcm', keyBytes: 32, strength: 'fine' },
-  { oid: OID.tripleDesCbc, text: '3DES', cipher: 'des-ede3-cbc', keyBytes: 24, strength: 'weak' },
+  { oid: OID.aes128Cbc, displayName: 'AES-128-CBC', cipher: 'aes-128-cbc', keyBytes: 16, strength: 'strong' },
+  { oid: OID.aes192Cbc, displayName: 'AES-192-CBC', cipher: 'aes-192-cbc', keyBytes: 24, strength: 'strong' },
+  { oid: OID.aes256Cbc, displayName: 'AES-256-CBC', cipher: 'aes-256-cbc', keyBytes: 32, strength: 'strong' },
+  { oid: OID.aes128Gcm, displayName: 'AES-128-GCM', cipher: 'aes-128-gcm', keyBytes: 16, strength: 'strong' },
+  { oid: OID.aes192Gcm, displayName: 'AES-192-GCM', cipher: 'aes-192-gcm', keyBytes: 24, strength: 'strong' },
+  { oid: OID.aes256Gcm, displayName: 'AES-256-GCM', cipher: 'aes-256-gcm', keyBytes: 32, strength: 'strong' },
+  { oid: OID.tripleDesCbc, displayName: '3DES', cipher: 'des-ede3-cbc', keyBytes: 24, strength: 'weak' },
 ];
 
 const byOid = new Map(CIPHERS.map((spec) => [spec.oid, spec]));
@@ -61,7 +61,7 @@ export interface SendCipher {
   readonly key: Buffer;
   readonly authenticated: boolean;
   /** Each call starts over with the same key and nonce. */
-  readonly begin: () => Cipheriv;
+  readonly createCipher: () => Cipheriv;
   /** AlgorithmIdentifier with parameters. */
   readonly identifier: DerNode;
 }
@@ -73,8 +73,8 @@ export function newSendCipher(cipher: ContentAlgorithm): SendCipher {
     const key = randomBytes(extension.keyBytes);
     const nonce = randomBytes(extension.nonceBytes);
     const identifier = algorithm(extension.oid, octetString(nonce));
-    const begin = (): Cipheriv => extension.encrypt(key, nonce);
-    return { key, authenticated: extension.authenticated, identifier, begin };
+    const createCipher = (): Cipheriv => extension.encrypt(key, nonce);
+    return { key, authenticated: extension.authenticated, identifier, createCipher };
   }
   const { oid, keyBytes } = byCipher.get(cipher) as CipherSpec;
   const authenticated = cipher.endsWith('gcm');
@@ -85,8 +85,8 @@ export function newSendCipher(cipher: ContentAlgorithm): SendCipher {
     ? sequence(octetString(iv), integer(GCM_TAG_BYTES)) // RFC 5084 §3.2: GCMParameters
     : octetString(iv); // RFC 3565 §4.1
   // Pass a KeyObject: given an array, Node 24 throws and catches two exceptions, which takes as long as the encryption.
-  const begin = (): Cipheriv => createCipheriv(cipher, createSecretKey(key), iv);
-  return { key, authenticated, identifier: algorithm(oid, parameters), begin };
+  const createCipher = (): Cipheriv => createCipheriv(cipher, createSecretKey(key), iv);
+  return { key, authenticated, identifier: algorithm(oid, parameters), createCipher };
 }
 
 const EXTENSION_PREFIX = 'added:';
@@ -117,8 +117,8 @@ export const unsupportedCipherName = (oid: string): string => UNSUPPORTED_CIPHER
 
 interface NamedCipher {
   /** The display name. */
-  readonly text: string;
-  readonly strength: 'fine' | 'weak';
+  readonly displayName: string;
+  readonly strength: 'strong' | 'weak';
   /** The option that the caller must enable to accept this cipher, or null if it is always accepted. */
   readonly weakCipher: WeakCipher | null;
   readonly keyBytes: number;
@@ -150,15 +150,15 @@ export function readContentCipher(identifier: AlgorithmIdentifier): ReceivedCiph
   }
   const { parameters } = identifier;
   if (parameters === null) throw new Asn1Error('malformed', 'a cipher without parameters');
-  const { cipher, text, strength, keyBytes } = spec;
+  const { cipher, displayName, strength, keyBytes } = spec;
   if (isGcm(cipher))
-    return { text, strength, weakCipher: null, keyBytes, ...readGcmParameters(cipher, parameters) };
+    return { displayName, strength, weakCipher: null, keyBytes, ...readGcmParameters(cipher, parameters) };
   const iv = readBer(parameters, TAG.octetString).octets();
   const blockBytes = cipher === 'des-ede3-cbc' ? DES_BLOCK_BYTES : AES_BLOCK_BYTES;
   if (iv.length !== blockBytes) throw new Asn1Error('malformed', 'initialisation vector of another length');
   const decipher = (key: Uint8Array) => createDecipheriv(cipher, createSecretKey(key), iv);
   const weakCipher = cipher === 'des-ede3-cbc' ? '3des' : null;
-  return { text, strength, weakCipher, keyBytes, authenticated: false, decipher };
+  return { displayName, strength, weakCipher, keyBytes, authenticated: false, decipher };
 }
 
 function readExtensionCipher(
@@ -168,7 +168,7 @@ function readExtensionCipher(
   const nonce = parameters && readBer(parameters, TAG.octetString).octets();
   if (nonce?.length !== extension.nonceBytes) throw new Asn1Error('malformed', 'nonce of another length');
   const { name, keyBytes } = extension;
-  const description = { text: name, strength: 'fine', weakCipher: null, keyBytes } as const;
+  const description = { displayName: name, strength: 'strong', weakCipher: null, keyBytes } as const;
   return extension.authenticated
     ? {
         ...description,

@@ -6,17 +6,17 @@ export interface DigestAlgorithm {
   readonly hash: HashName | 'md5';
   readonly oid: string;
   /** The display name. */
-  readonly text: string;
-  readonly strength: 'fine' | 'weak' | 'forbidden';
+  readonly displayName: string;
+  readonly strength: 'strong' | 'weak' | 'forbidden';
 }
 
 const DIGESTS: readonly DigestAlgorithm[] = [
-  { hash: 'sha256', oid: OID.sha256, text: 'SHA-256', strength: 'fine' },
-  { hash: 'sha384', oid: OID.sha384, text: 'SHA-384', strength: 'fine' },
-  { hash: 'sha512', oid: OID.sha512, text: 'SHA-512', strength: 'fine' },
-  { hash: 'sha224', oid: OID.sha224, text: 'SHA-224', strength: 'fine' },
-  { hash: 'sha1', oid: OID.sha1, text: 'SHA-1', strength: 'weak' },
-  { hash: 'md5', oid: OID.md5, text: 'MD5', strength: 'forbidden' },
+  { hash: 'sha256', oid: OID.sha256, displayName: 'SHA-256', strength: 'strong' },
+  { hash: 'sha384', oid: OID.sha384, displayName: 'SHA-384', strength: 'strong' },
+  { hash: 'sha512', oid: OID.sha512, displayName: 'SHA-512', strength: 'strong' },
+  { hash: 'sha224', oid: OID.sha224, displayName: 'SHA-224', strength: 'strong' },
+  { hash: 'sha1', oid: OID.sha1, displayName: 'SHA-1', strength: 'weak' },
+  { hash: 'md5', oid: OID.md5, displayName: 'MD5', strength: 'forbidden' },
 ];
 
 /** Broken digests, listed only so that they can be named. */

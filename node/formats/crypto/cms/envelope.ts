@@ -52,8 +52,11 @@ export function createEnvelope(
   };
 }
 
-function* encryptContent(content: Content, { begin, authenticated }: SendCipher): Generator<Uint8Array> {
-  const encryptor = begin();
+function* encryptContent(
+  content: Content,
+  { createCipher, authenticated }: SendCipher,
+): Generator<Uint8Array> {
+  const encryptor = createCipher();
   let size = 0;
   for (const chunk of content.chunks()) {
     size += chunk.length;

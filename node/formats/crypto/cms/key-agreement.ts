@@ -41,13 +41,13 @@ const SCHEMES: Readonly<Record<string, Scheme>> = {
   [OID.ecdhHkdfSha512]: { kdf: 'hkdf', hash: 'sha512' },
 };
 
-interface Wrap {
+interface KeyWrapAlgorithm {
   readonly cipher: string;
   readonly keyBytes: number;
 }
 
 /** AES key wrap, by its identifier. */
-export const WRAPS: Readonly<Record<string, Wrap>> = {
+export const WRAPS: Readonly<Record<string, KeyWrapAlgorithm>> = {
   [OID.aes128Wrap]: { cipher: 'id-aes128-wrap', keyBytes: 16 },
   [OID.aes192Wrap]: { cipher: 'id-aes192-wrap', keyBytes: 24 },
   [OID.aes256Wrap]: { cipher: 'id-aes256-wrap', keyBytes: 32 },
@@ -73,21 +73,21 @@ export function createSendAgreement(kind: keyof typeof SEND_SCHEMES, contentKeyB
   const wrapOid = Object.keys(WRAPS).find((id) => WRAPS[id]?.keyBytes === contentKeyBytes) ?? OID.aes128Wrap;
   const wrapIdentifier = encodeDer(algorithm(wrapOid, 'absent'));
   const oid = SEND_SCHEMES[kind];
-  const { cipher, keyBytes } = WRAPS[wrapOid] as Wrap;
+  const { cipher, keyBytes } = WRAPS[wrapOid] as KeyWrapAlgorithm;
   return {
     identifier: algorithm(oid, wrapIdentifier),
     wrap: (sharedSecret, contentKey) => {
       const info = sharedInfo(wrapIdentifier, null, keyBytes);
       const key = derive(SCHEMES[oid] as Scheme, sharedSecret, info, keyBytes);
-      const wrapping = createCipheriv(cipher, key, WRAP_IV);
-      return Buffer.concat([wrapping.update(contentKey), wrapping.final()]);
+      const encryptor = createCipheriv(cipher, key, WRAP_IV);
+      return Buffer.concat([encryptor.update(contentKey), encryptor.final()]);
     },
   };
 }
 
 /** The key agreement of a received message. */
 export interface ReceivedAgreement {
-  readonly text: string;
+  readonly displayName: string;
   /** Returns null if the wrapped key fails its integrity check. */
   unwrap(sharedSecret: Uint8Array, wrapped: Uint8Array, userKeyingMaterial: Uint8Array | null): Buffer | null;
 }
@@ -99,13 +99,13 @@ export function readAgreement({ oid, parameters }: AlgorithmIdentifier): Receive
   const wrap = WRAPS[readAlgorithm(new BerCursor(parameters)).oid];
   if (wrap === undefined) return null;
   return {
-    text: `${scheme.kdf === 'hkdf' ? 'ECDH-HKDF' : 'ECDH'}, AES-${wrap.keyBytes * 8} key wrap`,
+    displayName: `${scheme.kdf === 'hkdf' ? 'ECDH-HKDF' : 'ECDH'}, AES-${wrap.keyBytes * 8} key wrap`,
     unwrap: (sharedSecret, wrapped, userKeyingMaterial) => {
       const info = sharedInfo(parameters, userKeyingMaterial, wrap.keyBytes);
       try {
         const key = derive(scheme, sharedSecret, info, wrap.keyBytes);
-        const unwrapping = createDecipheriv(wrap.cipher, key, WRAP_IV);
-        return Buffer.concat([unwrapping.update(wrapped), unwrapping.final()]);
+        const decryptor = createDecipheriv(wrap.cipher, key, WRAP_IV);
+        return Buffer.concat([decryptor.update(wrapped), decryptor.final()]);
       } catch {
         return null;
       }

@@ -42,16 +42,20 @@ const otherInfo = (wrap: Der, kekBytes: number, userKeyingMaterial: Der | null):
 const derive = (hash: HashName, secret: Uint8Array, info: Uint8Array, kekBytes: number): Buffer =>
   Buffer.from(hkdfSync(hash, secret, new Uint8Array(0), info, kekBytes));
 
-/** OtherRecipientInfo for an ML-KEM key; `name`: a RecipientIdentifier. */
-export function encodeKemRecipientInfo(name: DerNode, key: KeyObject, contentKey: Uint8Array): DerNode {
+/** OtherRecipientInfo for an ML-KEM key; `recipientId`: a RecipientIdentifier. */
+export function encodeKemRecipientInfo(
+  recipientId: DerNode,
+  key: KeyObject,
+  contentKey: Uint8Array,
+): DerNode {
   const { sharedKey, ciphertext } = encapsulate(key);
   const wrap = algorithm(SEND_WRAP, 'absent');
   const kek = derive('sha256', sharedKey, otherInfo(wrap, SEND_WRAP_BYTES, null), SEND_WRAP_BYTES);
-  const wrapping = createCipheriv('id-aes256-wrap', kek, WRAP_IV);
-  const encrypted = Buffer.concat([wrapping.update(contentKey), wrapping.final()]);
+  const encryptor = createCipheriv('id-aes256-wrap', kek, WRAP_IV);
+  const encrypted = Buffer.concat([encryptor.update(contentKey), encryptor.final()]);
   const info = sequence(
     integer(0),
-    name,
+    recipientId,
     algorithm(KEMS[key.asymmetricKeyType ?? ''] as string, 'absent'),
     octetString(ciphertext),
     algorithm(OID.hkdfSha256, 'absent'),
@@ -63,9 +67,9 @@ export function encodeKemRecipientInfo(name: DerNode, key: KeyObject, contentKey
 }
 
 export interface KemRecipientInfo {
-  readonly name: CertificateIdentifier;
+  readonly recipientId: CertificateIdentifier;
   readonly ciphertext: Uint8Array;
-  readonly text: string;
+  readonly displayName: string;
   /** Null if the KDF or key wrap is unsupported. The function returns null if the wrapped key fails its integrity check. */
   readonly unwrap: ((sharedSecret: Uint8Array) => Buffer | null) | null;
 }
@@ -73,7 +77,7 @@ export interface KemRecipientInfo {
 /** KEMRecipientInfo (RFC 9629 §3). Throws Asn1Error. */
 export function readEncapsulation(fields: BerCursor): KemRecipientInfo {
   fields.number();
-  const name = readCertificateIdentifier(fields.next());
+  const recipientId = readCertificateIdentifier(fields.next());
   const kem = readAlgorithm(fields).oid;
   const ciphertext = fields.octets();
   const hash = KDFS[readAlgorithm(fields).oid];
@@ -84,14 +88,14 @@ export function readEncapsulation(fields: BerCursor): KemRecipientInfo {
   fields.finish();
   const wrap = WRAPS[readBer(wrapIdentifier).children().oid()];
   const parameterSet = Object.keys(KEMS).find((type) => KEMS[type] === kem);
-  const text = `${parameterSet?.toUpperCase() ?? kem}, AES-${kekBytes * 8} key wrap`;
+  const displayName = `${parameterSet?.toUpperCase() ?? kem}, AES-${kekBytes * 8} key wrap`;
   if (hash === undefined || wrap?.keyBytes !== kekBytes || parameterSet === undefined) {
-    return { name, ciphertext, text, unwrap: null };
+    return { recipientId, ciphertext, displayName, unwrap: null };
   }
   return {
-    name,
+    recipientId,
     ciphertext,
-    text,
+    displayName,
     unwrap(sharedSecret) {
       try {
         const kek = derive(
@@ -100,8 +104,8 @@ export function readEncapsulation(fields: BerCursor): KemRecipientInfo {
           otherInfo(wrapIdentifier, kekBytes, userKeyingMaterial),
           kekBytes,
         );
-        const unwrapping = createDecipheriv(wrap.cipher, kek, WRAP_IV);
-        return Buffer.concat([unwrapping.update(wrapped), unwrapping.final()]);
+        const decryptor = createDecipheriv(wrap.cipher, kek, WRAP_IV);
+        return Buffer.concat([decryptor.update(wrapped), decryptor.final()]);
       } catch {
         return null;
       }

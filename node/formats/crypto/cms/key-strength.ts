@@ -19,45 +19,45 @@ const STRONG_CURVES = new Set([
   'brainpoolP512r1',
 ]);
 
-type Strength = 'fine' | 'weak' | 'forbidden' | 'unsupported';
+type Strength = 'strong' | 'weak' | 'forbidden' | 'unsupported';
 
-export interface NamedStrength {
+export interface AlgorithmAssessment {
   /** The algorithm's display name, such as `RSA-3072`. */
-  readonly text: string;
+  readonly displayName: string;
   readonly strength: Strength;
 }
 
-export function keyStrength(key: KeyObject): NamedStrength {
+export function keyStrength(key: KeyObject): AlgorithmAssessment {
   const bits = key.asymmetricKeyDetails?.modulusLength ?? 0;
   switch (key.asymmetricKeyType) {
     case 'rsa':
     case 'rsa-pss':
-      return { text: `RSA-${bits}`, strength: rsaStrength(bits) };
+      return { displayName: `RSA-${bits}`, strength: rsaStrength(bits) };
     case 'dsa':
-      return { text: `DSA-${bits}`, strength: bits < DSA_BITS_WEAK_BELOW ? 'weak' : 'fine' };
+      return { displayName: `DSA-${bits}`, strength: bits < DSA_BITS_WEAK_BELOW ? 'weak' : 'strong' };
     case 'ec': {
       const curve = key.asymmetricKeyDetails?.namedCurve ?? 'unknown curve';
-      return { text: `EC ${curve}`, strength: STRONG_CURVES.has(curve) ? 'fine' : 'weak' };
+      return { displayName: `EC ${curve}`, strength: STRONG_CURVES.has(curve) ? 'strong' : 'weak' };
     }
     case 'ed25519':
     case 'x25519':
-      return { text: key.asymmetricKeyType === 'ed25519' ? 'Ed25519' : 'X25519', strength: 'fine' };
+      return { displayName: key.asymmetricKeyType === 'ed25519' ? 'Ed25519' : 'X25519', strength: 'strong' };
     case 'ml-dsa-44':
     case 'ml-dsa-65':
     case 'ml-dsa-87':
     case 'ml-kem-512':
     case 'ml-kem-768':
     case 'ml-kem-1024':
-      return { text: key.asymmetricKeyType.toUpperCase(), strength: 'fine' };
+      return { displayName: key.asymmetricKeyType.toUpperCase(), strength: 'strong' };
     default:
-      return { text: key.asymmetricKeyType ?? 'unknown key', strength: 'unsupported' };
+      return { displayName: key.asymmetricKeyType ?? 'unknown key', strength: 'unsupported' };
   }
 }
 
 function rsaStrength(bits: number): Strength {
   if (bits < RSA_BITS_FORBIDDEN_BELOW) return 'forbidden';
   if (bits > RSA_BITS_MAX) return 'unsupported';
-  return bits < RSA_BITS_WEAK_BELOW ? 'weak' : 'fine';
+  return bits < RSA_BITS_WEAK_BELOW ? 'weak' : 'strong';
 }
 
 const CURVE_HASHES: Readonly<Record<string, 'sha384' | 'sha512'>> = {

@@ -44,7 +44,9 @@ export function readTransport({ oid, parameters }: AlgorithmIdentifier): KeyTran
 }
 
 export function formatTransport(transport: KeyTransport): string {
-  return transport.scheme === 'rsa-pkcs1' ? 'RSA' : `RSA-OAEP with ${digestByName(transport.hash).text}`;
+  return transport.scheme === 'rsa-pkcs1'
+    ? 'RSA'
+    : `RSA-OAEP with ${digestByName(transport.hash).displayName}`;
 }
 
 function readHash(cursor: BerCursor | undefined): HashName | null {

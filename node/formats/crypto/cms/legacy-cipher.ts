@@ -18,7 +18,7 @@ export interface Decipher {
 }
 
 interface LegacyCipher {
-  readonly text: string;
+  readonly displayName: string;
   readonly weakCipher: WeakCipher;
   readonly keyBytes: number;
   readonly decipher: (key: Uint8Array) => Decipher;
@@ -40,12 +40,12 @@ export function readLegacyCipher({ oid, parameters }: AlgorithmIdentifier): Lega
       const iv = validateIv(parameters === null ? null : readBer(parameters).octets());
       const decipher = (key: Uint8Array) =>
         createDecipheriv('des-ede3-cbc', Buffer.concat([key, key, key]), iv);
-      return { text: 'DES', weakCipher: 'des', keyBytes: DES_BLOCK_BYTES, decipher };
+      return { displayName: 'DES', weakCipher: 'des', keyBytes: DES_BLOCK_BYTES, decipher };
     }
     case OID.rc2Cbc:
       return readRc2Cipher(parameters);
     case OID.rc4:
-      return { text: 'RC4', weakCipher: 'rc4', keyBytes: RC4_KEY_BYTES, decipher: rc4 };
+      return { displayName: 'RC4', weakCipher: 'rc4', keyBytes: RC4_KEY_BYTES, decipher: rc4 };
     default:
       return null;
   }
@@ -67,7 +67,7 @@ function readRc2Cipher(parameters: Uint8Array | null): LegacyCipher {
   if (bits === undefined) throw new Asn1Error('unsupported', 'RC2 with another key size');
   const iv = validateIv(isIvOnly ? element.octets() : (fields?.octets() ?? null));
   const decipher = (key: Uint8Array) => rc2Decipher(key, bits, iv);
-  return { text: `RC2-${bits}`, weakCipher: 'rc2', keyBytes: bits / 8, decipher };
+  return { displayName: `RC2-${bits}`, weakCipher: 'rc2', keyBytes: bits / 8, decipher };
 }
 
 /** node-forge removes padding only if all output is buffered, so the last block is held back and unpadded here. */

@@ -119,7 +119,7 @@ function createMemoryStore(): PlaintextStore {
   };
 }
 
-export interface OpenRequest {
+export interface EnvelopeDecryptionRequest {
   /** Called once, and again if there are authenticated attributes. */
   readonly cms: () => Iterable<Uint8Array>;
   /** The keys of one envelope recipient. The first matching RecipientInfo is used. */
@@ -133,7 +133,7 @@ export interface OpenRequest {
   readonly weakCiphers: readonly WeakCipher[];
 }
 
-export interface OpenReport {
+export interface EnvelopeDecryptionReport {
   readonly outcome: 'opened' | 'no-key' | 'failed';
   /** Null unless the outcome is `opened`. */
   readonly content: (Octets & Pick<PlaintextStore, 'close'>) | null;
@@ -152,14 +152,16 @@ export interface OpenReport {
 }
 
 /** Rejects only if the port (`unavailable`, `no-such-key`), the source or the store fails, never because of the message. */
-export async function openEnvelope(request: OpenRequest): Promise<OpenReport> {
+export async function decryptEnvelopedData(
+  request: EnvelopeDecryptionRequest,
+): Promise<EnvelopeDecryptionReport> {
   const stream = new BerStream(request.cms());
   try {
     const header = readEnvelopeHeader(stream, request.keys, request.recipientCache);
     const refusal = findRefusal(header, request.weakCiphers);
     if (refusal !== null) return { ...buildReport(header), ...refusal };
     const { cipher, match } = header as { cipher: ReceivedCipher; match: RecipientMatch };
-    const key = await match.contentKey(request.port, cipher.keyBytes);
+    const key = await match.unwrapContentKey(request.port, cipher.keyBytes);
     const store = cipher.authenticated
       ? decryptAuthenticated(stream, request, cipher, key)
       : decryptToStore(request, (store) => decryptUnauthenticated(stream, store, cipher, key));
@@ -180,28 +182,29 @@ export async function openEnvelope(request: OpenRequest): Promise<OpenReport> {
 function findRefusal(
   { cipher, match, usesDiffieHellman }: EnvelopeHeader,
   weakCiphers: readonly WeakCipher[],
-): Pick<OpenReport, 'outcome' | 'reason'> | null {
+): Pick<EnvelopeDecryptionReport, 'outcome' | 'reason'> | null {
   if (match === null) {
     return usesDiffieHellman
       ? { outcome: 'failed', reason: 'unsupported-algorithm' }
       : { outcome: 'no-key', reason: null };
   }
-  if (cipher === null || match.text === null) return { outcome: 'failed', reason: 'unsupported-algorithm' };
+  if (cipher === null || match.displayName === null)
+    return { outcome: 'failed', reason: 'unsupported-algorithm' };
   const { weakCipher } = cipher;
   if (weakCipher === null || weakCiphers.includes(weakCipher)) return null;
   return { outcome: 'failed', reason: 'weak-cipher' };
 }
 
-function buildReport(header: EnvelopeHeader | null): OpenReport {
+function buildReport(header: EnvelopeHeader | null): EnvelopeDecryptionReport {
   const key = header?.match?.key ?? null;
   const publicKey = key?.certificate.publicKey ?? null;
   const strength = publicKey === null ? null : keyStrength(publicKey);
   const weak: string[] = [];
-  if (header?.cipher?.strength === 'weak') weak.push(header.cipher.text);
-  if (strength !== null && strength.strength !== 'fine') weak.push(strength.text);
+  if (header?.cipher?.strength === 'weak') weak.push(header.cipher.displayName);
+  if (strength !== null && strength.strength !== 'strong') weak.push(strength.displayName);
   const algorithms = [
-    header && (header.cipher?.text ?? unsupportedCipherName(header.cipherOid)),
-    header?.usesDiffieHellman ? 'Diffie-Hellman' : header?.match?.text,
+    header && (header.cipher?.displayName ?? unsupportedCipherName(header.cipherOid)),
+    header?.usesDiffieHellman ? 'Diffie-Hellman' : header?.match?.displayName,
   ];
   return {
     outcome: 'failed',
@@ -212,11 +215,11 @@ function buildReport(header: EnvelopeHeader | null): OpenReport {
     contentType: header?.contentType ?? null,
     keyId: key?.keyId ?? null,
     reason: null,
-    unknownMethod: unknownMethodName(header),
+    unknownMethod: unsupportedAlgorithmName(header),
   };
 }
 
-function unknownMethodName(header: EnvelopeHeader | null): string | null {
+function unsupportedAlgorithmName(header: EnvelopeHeader | null): string | null {
   if (header?.usesDiffieHellman) return 'Diffie-Hellman';
   return header?.match && header.cipher === null ? unsupportedCipherName(header.cipherOid) : null;
 }
@@ -226,7 +229,7 @@ const ENCRYPTED_CONTENT = contextTag(0, false);
 
 /** Returns null unless `decrypt` returns true. Once the key is in use, a malformed structure must look like any other failure. */
 function decryptToStore(
-  { newStore = createMemoryStore }: OpenRequest,
+  { newStore = createMemoryStore }: EnvelopeDecryptionRequest,
   decrypt: (store: PlaintextStore) => boolean,
 ): PlaintextStore | null {
   const store = newStore();
@@ -271,7 +274,7 @@ interface AuthTrailer {
 /** GCM needs the authenticated attributes first, as additional data. They follow the content, so they force a second pass. */
 function decryptAuthenticated(
   first: BerStream,
-  request: OpenRequest,
+  request: EnvelopeDecryptionRequest,
   cipher: AuthenticatedCipher,
   key: Uint8Array,
 ): PlaintextStore | null {
@@ -292,7 +295,7 @@ function decryptAuthenticated(
   return decryptToStore(request, (store) => rereadContent(request, (stream) => decrypt(stream, store)));
 }
 
-function rereadContent<T>(request: OpenRequest, read: (stream: BerStream) => T): T {
+function rereadContent<T>(request: EnvelopeDecryptionRequest, read: (stream: BerStream) => T): T {
   const stream = new BerStream(request.cms());
   try {
     readEnvelopeHeader(stream, [], request.recipientCache);

@@ -35,7 +35,7 @@ export interface SignedSource {
   /** Receives the embedded content as it is read, before the signature has been verified. */
   readonly onContent?: (chunk: Uint8Array) => void;
   /** For signers that do not send their certificate. */
-  readonly findCertificate?: (name: CertificateIdentifier) => Uint8Array | null;
+  readonly findCertificate?: (signerId: CertificateIdentifier) => Uint8Array | null;
   /** Replaces `readCertificate`, for callers that cache certificates. */
   readonly readCertificate?: (der: Uint8Array) => X509Certificate;
 }
@@ -168,9 +168,9 @@ function verifySigners(source: SignedSource, parsed: ParsedSignedData): SignerRe
   );
   const isOnlySigner = signerInfos.length === 1;
   return signerInfos.map((signer) => {
-    const certificate = findSignerCertificate(signer.name, includedCertificates, source);
+    const certificate = findSignerCertificate(signer.signerId, includedCertificates, source);
     const digest = isOnlySigner ? (digests.get(signer.digestAlgorithm.oid)?.digest() ?? null) : null;
-    const keyPreference = signer.signed?.encryptionKey;
+    const keyPreference = signer.signedAttributes?.encryptionKey;
     const preferred =
       keyPreference && includedCertificates.find((item) => matchesIdentifier(item, keyPreference));
     const encryptionCertificate = preferred ?? null;
@@ -189,13 +189,13 @@ function hashDetached(content: Iterable<Uint8Array>, digests: Map<string, Hash>,
 }
 
 function findSignerCertificate(
-  name: CertificateIdentifier,
+  signerId: CertificateIdentifier,
   includedCertificates: readonly X509Certificate[],
   source: SignedSource,
 ): X509Certificate | null {
-  const found = includedCertificates.find((certificate) => matchesIdentifier(certificate, name));
+  const found = includedCertificates.find((certificate) => matchesIdentifier(certificate, signerId));
   if (found !== undefined) return found;
-  const der = source.findCertificate?.(name) ?? null;
+  const der = source.findCertificate?.(signerId) ?? null;
   return der === null ? null : parseCertificateOrNull(source, der);
 }
 

@@ -26,7 +26,7 @@ const toBinaryString = (octets: Uint8Array): string => Buffer.from(octets).toStr
 export function createEntryFinder(entries: readonly Uint8Array[]): EntryFinder {
   let positions: Map<string | null, number[]> | null = null;
   return (keys) => {
-    const index = positions ?? positionsByName(entries);
+    const index = positions ?? indexByRecipientId(entries);
     positions = index;
     const names = keys.flatMap(({ certificate }) =>
       [certificate.serialOctets, ...candidateKeyIds(certificate)].map(toBinaryString),
@@ -36,10 +36,10 @@ export function createEntryFinder(entries: readonly Uint8Array[]): EntryFinder {
   };
 }
 
-function positionsByName(entries: readonly Uint8Array[]): Map<string | null, number[]> {
+function indexByRecipientId(entries: readonly Uint8Array[]): Map<string | null, number[]> {
   const positions = new Map<string | null, number[]>();
   for (const [position, entry] of entries.entries())
-    for (const name of entryNames(entry)) {
+    for (const name of readRecipientIds(entry)) {
       const namePositions = positions.get(name) ?? [];
       positions.set(name, namePositions);
       namePositions.push(position);
@@ -48,7 +48,7 @@ function positionsByName(entries: readonly Uint8Array[]): Map<string | null, num
 }
 
 /** Serial numbers or key identifiers. Null marks an entry that affects every recipient, because it is malformed or unsupported. */
-function entryNames(entry: Uint8Array): (string | null)[] {
+function readRecipientIds(entry: Uint8Array): (string | null)[] {
   const names = readOrNull(() => (isDiffieHellman(entry) ? null : readRecipientIdentifiers(entry)));
   return names?.map((name) => toBinaryString('serial' in name ? name.serial : name.keyId)) ?? [null];
 }

@@ -36,7 +36,7 @@ export interface EnvelopeRecipient {
   /** Used only for RSA keys. */
   readonly transport: SendTransport;
   /** `subject-key-id` falls back to issuer and serial if the certificate has no key identifier. */
-  readonly namedBy: 'issuer-and-serial' | 'subject-key-id';
+  readonly identifierType: 'issuer-and-serial' | 'subject-key-id';
 }
 
 /** The certificate's key cannot be used for encryption. */
@@ -50,7 +50,7 @@ export function encodeRecipientInfo(recipient: EnvelopeRecipient, contentKey: Ui
   switch (key?.asymmetricKeyType) {
     case 'rsa':
       if (keyStrength(key).strength === 'forbidden') {
-        throw new RecipientKeyError(`no encryption to a key of ${keyStrength(key).text}`);
+        throw new RecipientKeyError(`no encryption to a key of ${keyStrength(key).displayName}`);
       }
       return encodeKeyTransport(recipient, key, contentKey);
     case 'ec':
@@ -65,8 +65,8 @@ export function encodeRecipientInfo(recipient: EnvelopeRecipient, contentKey: Ui
   }
 }
 
-function subjectKeyIdIfUsed({ certificate, namedBy }: EnvelopeRecipient): Uint8Array | null {
-  return namedBy === 'subject-key-id' ? certificate.extensions.subjectKeyId : null;
+function subjectKeyIdIfUsed({ certificate, identifierType }: EnvelopeRecipient): Uint8Array | null {
+  return identifierType === 'subject-key-id' ? certificate.extensions.subjectKeyId : null;
 }
 
 /** RecipientIdentifier */
@@ -97,14 +97,14 @@ function encodeKeyAgreement(recipient: EnvelopeRecipient, key: KeyObject, conten
   const agreement = createSendAgreement(kind, contentKey.length);
   const sharedSecret = diffieHellman({ privateKey: ephemeral, publicKey: key });
   const keyId = subjectKeyIdIfUsed(recipient);
-  const name =
+  const recipientId =
     keyId === null ? issuerAndSerial(recipient.certificate) : tlv(contextTag(0, true), octetString(keyId));
   return tlv(
     contextTag(1, true),
     integer(3),
     explicit(0, originatorKey(ephemeral)),
     agreement.identifier,
-    sequence(sequence(name, octetString(agreement.wrap(sharedSecret, contentKey)))),
+    sequence(sequence(recipientId, octetString(agreement.wrap(sharedSecret, contentKey)))),
   );
 }
 

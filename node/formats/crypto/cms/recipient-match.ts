@@ -33,31 +33,31 @@ export type UnwrapPort = Pick<PrivateKeyOperations, 'unwrapRsa' | 'deriveSharedS
 export interface RecipientMatch {
   readonly key: DecryptionKey;
   /** The display name of the key transport or agreement, or null if it is unsupported. */
-  readonly text: string | null;
+  readonly displayName: string | null;
   /** The content key, or random octets. Port errors propagate, except `malformed` and `wrong-key-type`. */
-  readonly contentKey: (port: UnwrapPort, keyBytes: number) => Promise<Uint8Array>;
+  readonly unwrapContentKey: (port: UnwrapPort, keyBytes: number) => Promise<Uint8Array>;
 }
 
 /** Returns null if the entry matches none of the keys. Throws Asn1Error. */
 export function matchRecipient(raw: Uint8Array, keys: readonly DecryptionKey[]): RecipientMatch | null {
-  return matchBy(raw, (name, types) => {
+  return matchBy(raw, (recipientId, types) => {
     const matches = ({ certificate }: DecryptionKey) =>
-      isRecipient(certificate, name) && types.includes(certificate.publicKey?.asymmetricKeyType ?? '');
+      isRecipient(certificate, recipientId) && types.includes(certificate.publicKey?.asymmetricKeyType ?? '');
     return keys.find(matches) ?? null;
   });
 }
 
 /** All identifiers that `matchRecipient` would compare keys with. Throws Asn1Error. */
 export function readRecipientIdentifiers(raw: Uint8Array): CertificateIdentifier[] {
-  const names: CertificateIdentifier[] = [];
-  matchBy(raw, (name) => {
-    names.push(name);
+  const recipientIds: CertificateIdentifier[] = [];
+  matchBy(raw, (recipientId) => {
+    recipientIds.push(recipientId);
     return null;
   });
-  return names;
+  return recipientIds;
 }
 
-type FindKey = (name: CertificateIdentifier, types: readonly string[]) => DecryptionKey | null;
+type FindKey = (recipientId: CertificateIdentifier, types: readonly string[]) => DecryptionKey | null;
 
 function matchBy(raw: Uint8Array, findKey: FindKey): RecipientMatch | null {
   const info = readBer(raw);
@@ -78,8 +78,8 @@ function matchTransport(fields: BerCursor, findKey: FindKey): RecipientMatch | n
   const { keyId } = key;
   return {
     key,
-    text: formatTransport(transport),
-    contentKey: (port, lengthBytes) =>
+    displayName: formatTransport(transport),
+    unwrapContentKey: (port, lengthBytes) =>
       unwrapOrRandom(() => port.unwrapRsa({ keyId, transport, ciphertext, lengthBytes }), lengthBytes),
   };
 }
@@ -88,23 +88,23 @@ function matchTransport(fields: BerCursor, findKey: FindKey): RecipientMatch | n
 function matchEncapsulation(fields: BerCursor, findKey: FindKey): RecipientMatch | null {
   if (fields.oid() !== OID.kemRecipient) return null;
   const info = readEncapsulation(fields.sequence());
-  const key = findKey(info.name, ['ml-kem-512', 'ml-kem-768', 'ml-kem-1024']);
+  const key = findKey(info.recipientId, ['ml-kem-512', 'ml-kem-768', 'ml-kem-1024']);
   if (key === null) return null;
-  const { ciphertext, unwrap, text } = info;
+  const { ciphertext, unwrap, displayName } = info;
   if (unwrap === null) return unsupportedMatch(key);
   const { keyId } = key;
   return {
     key,
-    text,
-    contentKey: (port, lengthBytes) =>
+    displayName,
+    unwrapContentKey: (port, lengthBytes) =>
       unwrapOrRandom(async () => unwrap(await port.decapsulate({ keyId, ciphertext })), lengthBytes),
   };
 }
 
 const unsupportedMatch = (key: DecryptionKey): RecipientMatch => ({
   key,
-  text: null,
-  contentKey: async (_, keyBytes) => randomBytes(keyBytes),
+  displayName: null,
+  unwrapContentKey: async (_, keyBytes) => randomBytes(keyBytes),
 });
 
 /** Detects finite-field Diffie-Hellman (RFC 2631), which S/MIME used before elliptic curves. Throws Asn1Error. */
@@ -129,7 +129,7 @@ function matchAgreement(fields: BerCursor, findKey: FindKey): RecipientMatch | n
   fields.finish();
   while (!recipients.atEnd) {
     const recipient = recipients.sequence();
-    const key = findKey(readRecipientName(recipient.next()), ['ec', 'x25519']);
+    const key = findKey(readKeyAgreeRecipientId(recipient.next()), ['ec', 'x25519']);
     const wrapped = recipient.octets();
     if (key !== null) return toAgreementMatch({ key, originator, userKeyingMaterial, algorithm, wrapped });
   }
@@ -137,7 +137,7 @@ function matchAgreement(fields: BerCursor, findKey: FindKey): RecipientMatch | n
 }
 
 /** KeyAgreeRecipientIdentifier: the sequence, or [0] RecipientKeyIdentifier, whose first field is the identifier. */
-function readRecipientName(element: BerElement): CertificateIdentifier {
+function readKeyAgreeRecipientId(element: BerElement): CertificateIdentifier {
   if (element.isContext(0)) return { form: 'subject-key-id', keyId: element.children().octets() };
   return readIssuerAndSerial(element.children());
 }
@@ -167,8 +167,8 @@ function toAgreementMatch({
   const peerPublicKey = encodeDer(sequence(ownAlgorithm, bitString(point)));
   return {
     key,
-    text: scheme.text,
-    contentKey: (port, lengthBytes) =>
+    displayName: scheme.displayName,
+    unwrapContentKey: (port, lengthBytes) =>
       unwrapOrRandom(async () => {
         const secret = await port.deriveSharedSecret({ keyId: key.keyId, peerPublicKey });
         return scheme.unwrap(secret, wrapped, userKeyingMaterial);

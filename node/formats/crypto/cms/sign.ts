@@ -55,10 +55,10 @@ function signedAttributes(request: SignRequest, contentType: string, messageDige
   ];
   if (request.encryptionCertificate !== null) {
     // RFC 8551 §2.5.3: [0] IssuerAndSerialNumber
-    const name = issuerAndSerial(request.encryptionCertificate);
-    attributes.push(attribute(OID.encryptionKeyPreference, tlv(contextTag(0, true), ...name.parts)));
+    const identifier = issuerAndSerial(request.encryptionCertificate);
+    attributes.push(attribute(OID.encryptionKeyPreference, tlv(contextTag(0, true), ...identifier.parts)));
     // Outlook reads only its own attribute, and would otherwise encrypt replies to the signing certificate.
-    attributes.push(attribute(OID.microsoftEncryptionKeyPreference, name));
+    attributes.push(attribute(OID.microsoftEncryptionKeyPreference, identifier));
   }
   return encodeDer(setOf(attributes));
 }
@@ -82,19 +82,19 @@ export interface SignRequest {
   /** Signed attributes for another protocol, instead of those of S/MIME. */
   readonly attributes?: readonly Der[];
   /** Returns a time stamp over the signature value (RFC 3161 appendix A), or null to omit it. */
-  readonly stamp?: (signature: Uint8Array) => Promise<Uint8Array | null>;
+  readonly requestTimeStamp?: (signature: Uint8Array) => Promise<Uint8Array | null>;
 }
 
 /** `micalg` of multipart/signed (RFC 8551 §3.5.3.2). */
 export function micalgParameter(scheme: SignatureScheme): string {
-  return digestByName(digestHashName(scheme)).text.toLowerCase();
+  return digestByName(digestHashName(scheme)).displayName.toLowerCase();
 }
 
 /**
  * SignedData without content: the `smime.p7s` of multipart/signed.
  *
  * `content` is the MIME entity exactly as it will be sent, with CRLF line endings, and is read once. Rejects only if
- * `sign` or `stamp` does.
+ * `sign` or `requestTimeStamp` does.
  */
 export async function signDetached(content: Iterable<Uint8Array>, request: SignRequest): Promise<Buffer> {
   const contentType = request.contentType ?? OID.data;
@@ -107,7 +107,7 @@ export async function signDetached(content: Iterable<Uint8Array>, request: SignR
 /**
  * SignedData with embedded content (`smime-type=signed-data`), in DER.
  *
- * `content` is read once for the digest and again for each pass over the result. Rejects only if `sign` or `stamp`
+ * `content` is read once for the digest and again for each pass over the result. Rejects only if `sign` or `requestTimeStamp`
  * does.
  */
 export async function signOpaque(content: Content, request: SignRequest): Promise<Content> {
@@ -184,7 +184,7 @@ async function signContent(
     tagged,
     signatureAlgorithm(scheme),
     octetString(signature),
-    ...unsignedAttributes((await request.stamp?.(signature)) ?? null),
+    ...unsignedAttributes((await request.requestTimeStamp?.(signature)) ?? null),
   );
   return set(signerInfo);
 }

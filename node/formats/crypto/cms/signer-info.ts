@@ -17,12 +17,12 @@ const ATTRIBUTES_MAX = 64;
 const TIME_STAMPS_MAX = 4;
 
 export interface SignerInfo {
-  readonly name: CertificateIdentifier;
+  readonly signerId: CertificateIdentifier;
   readonly digestAlgorithm: AlgorithmIdentifier;
   readonly signatureAlgorithm: AlgorithmIdentifier;
   readonly signature: Uint8Array;
   /** Null if absent; S/MIME always has them. */
-  readonly signed: SignedAttributes | null;
+  readonly signedAttributes: SignedAttributes | null;
   /** Raw time stamps over `signature` (RFC 3161 appendix A). They are unsigned attributes, so anyone could have added them. */
   readonly timeStamps: readonly Uint8Array[];
 }
@@ -44,15 +44,15 @@ export interface SignedAttributes {
 export function readSignerInfo(raw: Uint8Array): SignerInfo {
   const fields = readBer(raw, TAG.sequence).children();
   fields.number();
-  const name = readCertificateIdentifier(fields.next());
+  const signerId = readCertificateIdentifier(fields.next());
   const digestAlgorithm = readAlgorithm(fields);
-  const signedAttributes = fields.optionalContext(0);
+  const attributesElement = fields.optionalContext(0);
   const signatureAlgorithm = readAlgorithm(fields);
   const signature = fields.octets();
   const timeStamps = readLeniently(fields.optionalContext(1) ?? undefined, readTimeStamps) ?? [];
   fields.finish();
-  const signed = signedAttributes === null ? null : readSignedAttributes(signedAttributes);
-  return { name, digestAlgorithm, signatureAlgorithm, signature, signed, timeStamps };
+  const signedAttributes = attributesElement === null ? null : readSignedAttributes(attributesElement);
+  return { signerId, digestAlgorithm, signatureAlgorithm, signature, signedAttributes, timeStamps };
 }
 
 /** Other unsigned attributes are ignored. */

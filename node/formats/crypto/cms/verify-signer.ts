@@ -11,12 +11,12 @@ import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readSignatureAlgorithm, verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import type { HashName, SignatureScheme } from '../key-operations/port.ts';
 import { brokenDigestName, type DigestAlgorithm, digestByName, digestByOid } from './digest-algorithm.ts';
-import { keyStrength, type NamedStrength } from './key-strength.ts';
+import { type AlgorithmAssessment, keyStrength } from './key-strength.ts';
 import type { SignedAttributes, SignerInfo } from './signer-info.ts';
 
 // The signature algorithm of a SignerInfo, with its strength and a verification function.
 
-export interface CmsSignature extends NamedStrength {
+export interface CmsSignature extends AlgorithmAssessment {
   readonly verify: (key: KeyObject, tbs: Uint8Array, value: Uint8Array) => boolean;
 }
 
@@ -32,21 +32,23 @@ const DSA: Readonly<Record<string, HashName | null>> = {
 /** RFC 3370 §3, RFC 5754 §3, RFC 4056, RFC 5753 §2.1.1, RFC 8419. DSA is supported for verification only. */
 function readCmsSignature(algorithm: AlgorithmIdentifier, digest: DigestAlgorithm): CmsSignature {
   const { oid } = algorithm;
-  if (oid === OID.md5WithRsa) return { text: 'RSA with MD5', strength: 'forbidden', verify: neverValid };
+  if (oid === OID.md5WithRsa)
+    return { displayName: 'RSA with MD5', strength: 'forbidden', verify: neverValid };
   if (oid in DSA) {
     const hash = DSA[oid] ?? digest.hash;
-    if (hash === 'md5') return { text: 'DSA with MD5', strength: 'forbidden', verify: neverValid };
-    return toCmsSignature(`DSA with ${digestByName(hash).text}`, hash, verifyDsa(hash));
+    if (hash === 'md5') return { displayName: 'DSA with MD5', strength: 'forbidden', verify: neverValid };
+    return toCmsSignature(`DSA with ${digestByName(hash).displayName}`, hash, verifyDsa(hash));
   }
   const scheme = inferSchemeFromDigest(oid, digest) ?? readSignatureAlgorithm(algorithm).scheme;
-  if (scheme === 'forbidden') return { text: 'RSA with MD5', strength: 'forbidden', verify: neverValid };
-  if (scheme === null) return { text: oid, strength: 'unsupported', verify: neverValid };
-  const text = formatScheme(scheme);
+  if (scheme === 'forbidden')
+    return { displayName: 'RSA with MD5', strength: 'forbidden', verify: neverValid };
+  if (scheme === null) return { displayName: oid, strength: 'unsupported', verify: neverValid };
+  const displayName = formatScheme(scheme);
   const isValid = (key: KeyObject, tbs: Uint8Array, value: Uint8Array) =>
     verifySignature({ scheme }, key, tbs, value);
   return 'hash' in scheme
-    ? toCmsSignature(text, scheme.hash, isValid)
-    : { text, strength: 'fine', verify: isValid };
+    ? toCmsSignature(displayName, scheme.hash, isValid)
+    : { displayName, strength: 'strong', verify: isValid };
 }
 
 /** For identifiers that name only the key type, the hash comes from the digest algorithm. */
@@ -60,11 +62,11 @@ function formatScheme(scheme: SignatureScheme): string {
   if (scheme.scheme === 'ed25519') return 'Ed25519';
   if (scheme.scheme === 'ml-dsa') return `ML-DSA-${scheme.set}`;
   const name = { 'rsa-pkcs1': 'RSA', 'rsa-pss': 'RSA-PSS', ecdsa: 'ECDSA' }[scheme.scheme];
-  return `${name} with ${digestByName(scheme.hash).text}`;
+  return `${name} with ${digestByName(scheme.hash).displayName}`;
 }
 
-function toCmsSignature(text: string, hash: HashName, isValid: CmsSignature['verify']): CmsSignature {
-  return { text, strength: digestByName(hash).strength, verify: isValid };
+function toCmsSignature(displayName: string, hash: HashName, isValid: CmsSignature['verify']): CmsSignature {
+  return { displayName, strength: digestByName(hash).strength, verify: isValid };
 }
 
 function verifyDsa(hash: HashName): CmsSignature['verify'] {
@@ -79,10 +81,10 @@ function verifyDsa(hash: HashName): CmsSignature['verify'] {
 }
 
 /** The name and strength of a digest, even an unknown one. */
-function digestStrength(oid: string): NamedStrength {
+function digestStrength(oid: string): AlgorithmAssessment {
   const broken = brokenDigestName(oid);
-  if (broken !== null) return { text: broken, strength: 'forbidden' };
-  return digestByOid(oid) ?? { text: oid, strength: 'unsupported' };
+  if (broken !== null) return { displayName: broken, strength: 'forbidden' };
+  return digestByOid(oid) ?? { displayName: oid, strength: 'unsupported' };
 }
 
 export interface SignerReport {
@@ -104,7 +106,7 @@ export interface SignerReport {
   readonly timeStamps: readonly Uint8Array[];
 }
 
-export interface SignerCheck {
+export interface VerifySignerInput {
   readonly signer: SignerInfo;
   readonly certificate: X509Certificate | null;
   readonly encryptionCertificate: X509Certificate | null;
@@ -115,36 +117,36 @@ export interface SignerCheck {
   readonly isOnlySigner: boolean;
 }
 
-export function verifySigner(verification: SignerCheck): SignerReport {
+export function verifySigner(verification: VerifySignerInput): SignerReport {
   const { signer, certificate, isOnlySigner } = verification;
   const digest = digestStrength(signer.digestAlgorithm.oid);
   const digestAlgorithm = digestByOid(signer.digestAlgorithm.oid);
   const signature =
     digestAlgorithm === null ? null : readCmsSignature(signer.signatureAlgorithm, digestAlgorithm);
   const key = certificate?.publicKey ?? null;
-  const algorithms: NamedStrength[] = [digest];
+  const algorithms: AlgorithmAssessment[] = [digest];
   if (signature !== null) algorithms.push(signature);
   if (key !== null) algorithms.push(keyStrength(key));
   const problem = isOnlySigner ? findProblem(verification, algorithms) : 'several-signers';
   return {
     problem,
     certificate,
-    algorithms: [...new Set(algorithms.map(({ text }) => text))],
+    algorithms: [...new Set(algorithms.map(({ displayName }) => displayName))],
     weak: algorithms
       .filter(({ strength }) => strength === 'weak' || strength === 'forbidden')
-      .map(({ text }) => text),
-    signingTimeMs: signer.signed?.signingTimeMs ?? null,
-    capabilities: signer.signed?.capabilities ?? null,
+      .map(({ displayName }) => displayName),
+    signingTimeMs: signer.signedAttributes?.signingTimeMs ?? null,
+    capabilities: signer.signedAttributes?.capabilities ?? null,
     encryptionCertificate: verification.encryptionCertificate,
     signature: signer.signature,
-    signedAttributes: signer.signed?.tbs ?? null,
+    signedAttributes: signer.signedAttributes?.tbs ?? null,
     timeStamps: signer.timeStamps,
   };
 }
 
 function findProblem(
-  verification: SignerCheck,
-  algorithms: readonly NamedStrength[],
+  verification: VerifySignerInput,
+  algorithms: readonly AlgorithmAssessment[],
 ): SignatureProblem | null {
   const { signer, certificate, digest, contentType } = verification;
   const digestAlgorithm = digestByOid(signer.digestAlgorithm.oid);
@@ -154,13 +156,13 @@ function findProblem(
   if (certificate === null) return 'signer-certificate-missing';
   const key = certificate.publicKey;
   // A signature without signed attributes is ambiguous, and S/MIME always has them (RFC 8551 §2.5).
-  if (key === null || signer.signed === null) return 'unsupported';
+  if (key === null || signer.signedAttributes === null) return 'unsupported';
   if (digest === null) return 'malformed'; // RFC 5652 §5.1: the algorithm was not announced.
-  if (signer.signed.contentType !== contentType) return 'bytes-altered';
-  if (Buffer.compare(signer.signed.messageDigest, digest) !== 0) return 'bytes-altered';
+  if (signer.signedAttributes.contentType !== contentType) return 'bytes-altered';
+  if (Buffer.compare(signer.signedAttributes.messageDigest, digest) !== 0) return 'bytes-altered';
   const signature = readCmsSignature(signer.signatureAlgorithm, digestAlgorithm);
-  if (!signature.verify(key, signer.signed.tbs, signer.signature)) return 'bytes-altered';
-  if (!bindsCertificate(signer.signed, certificate)) return 'signer-certificate-missing';
+  if (!signature.verify(key, signer.signedAttributes.tbs, signer.signature)) return 'bytes-altered';
+  if (!bindsCertificate(signer.signedAttributes, certificate)) return 'signer-certificate-missing';
   return HASH_ALGORITHM_INDEXES.some((index) => algorithms[index]?.strength === 'weak')
     ? 'weak-algorithm'
     : null;

@@ -49,7 +49,7 @@ export function readArmour(text: Uint8Array): ArmouredBlock[] {
 
 function decodeBody(body: string): Buffer {
   const decoded = decodeArmouredBody(body);
-  if (!decoded.ok) throw new OpenPgpError('malformed', decoded.damage);
+  if (!decoded.ok) throw new OpenPgpError('malformed', decoded.error);
   return decoded.octets;
 }
 
@@ -65,7 +65,7 @@ export function writeArmour(type: ArmourType, binary: Uint8Array, checksum: bool
 }
 
 /** For a message of any size, with lines of 76 characters (§6.3). */
-export function* armouredMessage(binary: Iterable<Uint8Array>, checksum: boolean): Generator<Uint8Array> {
+export function* armourMessage(binary: Iterable<Uint8Array>, checksum: boolean): Generator<Uint8Array> {
   let crc = CRC_START;
   function* withChecksum(): Generator<Uint8Array> {
     for (const chunk of binary) {

@@ -12,9 +12,9 @@ import { joinParts, type KeyPart, packetBody, splitKeyParts } from './key-parts.
 import { OpenPgpError } from './openpgp-error.ts';
 import { TAG } from './packets.ts';
 import {
-  type ChosenSigner,
   makeSignature,
   type OpenPgpSigner,
+  type SigningContext,
   selectSigningHash,
   signedKeyOctets,
   signedUserIdOctets,
@@ -35,9 +35,9 @@ export async function certifyKey(
 ): Promise<Uint8Array> {
   const key = await parseKeyCached(publicKey);
   // The key may have just been created on a clock that is ahead, and a certification must not predate it.
-  const chosen = await primaryKeySigner(certifier, Math.max(atMs, key.getCreationTime().getTime()));
+  const issuer = await primaryKeySigner(certifier, Math.max(atMs, key.getCreationTime().getTime()));
   const validUserIds = new Set<string>();
-  const date = validationTime(chosen.atMs);
+  const date = validationTime(issuer.atMs);
   for (const user of key.users) {
     const text = user.userID?.userID;
     if (text !== undefined && (await user.verify(date, LENIENT_CONFIG).catch(() => null)))
@@ -46,7 +46,7 @@ export async function certifyKey(
   const parts = splitKeyParts(publicKey);
   const [primary] = parts;
   if (!primary) throw new OpenPgpError('malformed', 'no public key in it');
-  const issuerKeyId = chosen.packet.getKeyID().toHex();
+  const issuerKeyId = issuer.packet.getKeyID().toHex();
   const certified: KeyPart[] = [];
   for (const part of parts) {
     if (part.tag !== TAG.userId) {
@@ -55,7 +55,7 @@ export async function certifyKey(
     }
     const otherSignatures = part.signatures.filter((signature) => !isIssuedBy(signature, issuerKeyId));
     const isValid = validUserIds.has(Buffer.from(part.body).toString('utf8'));
-    const added = isValid ? [await createCertification(part, primary, chosen, certification)] : [];
+    const added = isValid ? [await createCertification(part, primary, issuer, certification)] : [];
     certified.push({ ...part, signatures: [...otherSignatures, ...added] });
   }
   return joinParts(certified);
@@ -72,7 +72,7 @@ export const isCertifiedBy = (publicKey: Uint8Array, fingerprint: string): boole
 const isIssuedBy = (signature: Uint8Array, keyId: string): boolean =>
   readIssuerKeyIds(packetBody(signature)).includes(keyId);
 
-async function primaryKeySigner(signer: OpenPgpSigner, atMs: number): Promise<ChosenSigner> {
+async function primaryKeySigner(signer: OpenPgpSigner, atMs: number): Promise<SigningContext> {
   const key = await parseKeyCached(signer.publicKey);
   const signAtMs = Math.max(atMs, key.getCreationTime().getTime());
   await key.verifyPrimaryKey(new Date(signAtMs)).catch((error: Error) => {
@@ -84,7 +84,7 @@ async function primaryKeySigner(signer: OpenPgpSigner, atMs: number): Promise<Ch
 async function createCertification(
   part: KeyPart,
   primary: KeyPart,
-  issuer: ChosenSigner,
+  issuer: SigningContext,
   certification: Certification,
 ): Promise<Buffer> {
   const { version } = issuer.packet;

@@ -112,7 +112,7 @@ async function inflate(
 }
 
 /** Members of the openpgp.js packet that its typings omit. */
-interface ReadingPacket {
+interface ReadablePacket {
   packets: unknown;
   read(octets: Uint8Array, config: Config): Promise<void>;
 }
@@ -121,7 +121,7 @@ async function decompressWithLibrary(
   octets: Uint8Array,
   budget: DecompressionBudget,
 ): Promise<MessagePackets> {
-  const packet = new CompressedDataPacket() as unknown as ReadingPacket;
+  const packet = new CompressedDataPacket() as unknown as ReadablePacket;
   const config = { ...LENIENT_CONFIG, maxDecompressedMessageSize: budget.remainingBytes };
   await packet.read(toPlainUint8Array(octets), config);
   const packets = await collectPackets(packet.packets);

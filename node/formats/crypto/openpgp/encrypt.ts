@@ -8,7 +8,7 @@ import { createSecretKey, type KeyObject, randomBytes } from 'node:crypto';
 import { enums, generateSessionKey, type Key, type Subkey } from 'openpgp';
 import { aeadBodyBytes, encryptAead } from './aead-data.ts';
 import { contentCipherName, publicKeyName } from './algorithms.ts';
-import { armouredMessage } from './armour.ts';
+import { armourMessage } from './armour.ts';
 import { cfbBodyBytes, encryptCfb } from './cfb-data.ts';
 import { ChunkReader, MESSAGE_BYTES_MAX, type Source, toChunks } from './chunks.ts';
 import { cachedPerMinute, parseKeyCached, validationTime } from './key-cache.ts';
@@ -75,7 +75,7 @@ export async function encryptOpenPgpStream(
   const cipherName = contentCipherName(suite.name, suite.aead).name;
   const names = [cipherName, ...recipientKeys.map(({ algorithm }) => algorithm)];
   return {
-    message: armouredMessage(encryptedPackets(packets, frame, content, suite, key), suite.aead === null),
+    message: armourMessage(encryptedPackets(packets, frame, content, suite, key), suite.aead === null),
     algorithms: [...new Set(names)],
   };
 }

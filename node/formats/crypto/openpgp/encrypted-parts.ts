@@ -1,5 +1,5 @@
 /** Parses the parts of an OpenPGP message that need no key: its recipients and how its data is protected. */
-import { concatChunks, sizeOf } from '#domain/formats/mime/text.ts';
+import { concatChunks, totalByteLength } from '#domain/formats/mime/text.ts';
 import { dearmour, dearmourChunks, IrregularArmourError } from './armoured-message.ts';
 import { IN_MEMORY_BYTES_MAX, type Source, toChunks } from './chunks.ts';
 import { OpenPgpError } from './openpgp-error.ts';
@@ -96,7 +96,7 @@ function readEncryptedParts(binary: ParsedMessage['binary']): EncryptedParts | n
     data: {
       tag: dataTag,
       sizeBytes,
-      body: sizeOf(buffered) === sizeBytes ? replay(buffered) : reread(binary, dataTag),
+      body: totalByteLength(buffered) === sizeBytes ? replay(buffered) : reread(binary, dataTag),
     },
   };
 }

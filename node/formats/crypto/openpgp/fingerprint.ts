@@ -23,7 +23,7 @@ export function listFingerprints(publicKey: Uint8Array): string[] {
   const parts = [...scanPackets(publicKey)].filter(
     ({ tag }) => tag === TAG.publicKey || tag === TAG.publicSubkey,
   );
-  return parts.map(({ body, end }) => computeFingerprint(publicKey.subarray(body, end)));
+  return parts.map(({ bodyStart, end }) => computeFingerprint(publicKey.subarray(bodyStart, end)));
 }
 
 /** The last eight octets of a version 4 fingerprint, or the first eight of version 6. */

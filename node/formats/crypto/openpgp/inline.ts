@@ -6,12 +6,12 @@
  */
 import type { LayerReport } from '#domain/mail/structure/verdict.ts';
 import { readCleartext } from './cleartext.ts';
-import { type OpenRequest, openOpenPgp } from './open.ts';
+import { type DecryptionRequest, decryptOpenPgp } from './open.ts';
 import { verifyDetached } from './verify.ts';
 
 const BLOCKS_MAX = 10; // Each block costs private key operations. Most messages have one, and list digests a few.
 
-export type InlinePiece =
+export type InlineSegment =
   /** Not protected by anything. */
   | { readonly kind: 'text'; readonly text: Uint8Array }
   /** Decrypted content, or the text of a cleartext signature regardless of validity. `charset` comes from the armour header. */
@@ -26,20 +26,20 @@ export type InlinePiece =
   | { readonly kind: 'not-opened'; readonly text: Uint8Array; readonly layers: readonly LayerReport[] };
 
 interface InlineResult {
-  readonly pieces: readonly InlinePiece[];
+  readonly pieces: readonly InlineSegment[];
   /** One block and nothing else but white space. */
   readonly whole: boolean;
 }
 
 /** `text` is the transfer-decoded body in its own charset. Returns null if it contains no inline PGP. */
-export async function openInline(
-  request: Omit<OpenRequest, 'message'> & { readonly text: Uint8Array },
+export async function decryptAndVerifyInline(
+  request: Omit<DecryptionRequest, 'message'> & { readonly text: Uint8Array },
 ): Promise<InlineResult | null> {
   const text = Buffer.from(request.text.buffer, request.text.byteOffset, request.text.length);
   const blocks = findInlineBlocks(text.toString('latin1')); // Latin-1 preserves byte offsets.
   const [first] = blocks;
   if (!first) return null;
-  const pieces: InlinePiece[] = [];
+  const pieces: InlineSegment[] = [];
   let offset = 0;
   const pushTextUntil = (end: number): void => {
     const between = text.subarray(offset, end);
@@ -49,7 +49,7 @@ export async function openInline(
   const whole = blocks.length === 1 && outside.trim() === '';
   for (const block of blocks.slice(0, BLOCKS_MAX)) {
     pushTextUntil(block.start);
-    pieces.push(await openBlock(block, text.subarray(block.start, block.end), request, whole));
+    pieces.push(await decryptOrVerifyBlock(block, text.subarray(block.start, block.end), request, whole));
     offset = block.end;
   }
   pushTextUntil(text.length);
@@ -79,14 +79,14 @@ function findInlineBlocks(text: string): InlineBlock[] {
   return blocks;
 }
 
-async function openBlock(
+async function decryptOrVerifyBlock(
   { kind }: InlineBlock,
   text: Buffer,
-  request: Omit<OpenRequest, 'message'>,
+  request: Omit<DecryptionRequest, 'message'>,
   whole: boolean,
-): Promise<InlinePiece> {
+): Promise<InlineSegment> {
   if (kind === 'message') {
-    const result = await openOpenPgp({ ...request, message: text });
+    const result = await decryptOpenPgp({ ...request, message: text });
     const layers = result.layers.map((layer) => (layer.kind === 'signed' ? { ...layer, whole } : layer));
     if (result.kind === 'not-opened') return { kind: 'not-opened', text, layers };
     const { content, fileName } = result;

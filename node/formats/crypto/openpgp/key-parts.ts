@@ -22,12 +22,12 @@ const COMPONENT_TAGS: readonly number[] = [TAG.publicKey, TAG.userId, TAG.public
 export function splitKeyParts(publicKey: Uint8Array): KeyPart[] {
   const parts: KeyPart[] = [];
   let current: KeyPart | null = null;
-  for (const { tag, start, body, end } of scanPackets(publicKey)) {
+  for (const { tag, start, bodyStart, end } of scanPackets(publicKey)) {
     const packet = publicKey.subarray(start, end);
     if (tag === TAG.signature) current?.signatures.push(packet);
     else {
       const isPart = COMPONENT_TAGS.includes(tag);
-      current = isPart ? { tag, packet, body: publicKey.subarray(body, end), signatures: [] } : null;
+      current = isPart ? { tag, packet, body: publicKey.subarray(bodyStart, end), signatures: [] } : null;
       if (current) parts.push(current);
     }
   }
@@ -45,7 +45,7 @@ export function isSameSignature(a: Uint8Array, b: Uint8Array): boolean {
 /** `packet` is a single packet including its header. */
 export function packetBody(packet: Uint8Array): Uint8Array {
   const [span] = scanPackets(packet);
-  return span ? packet.subarray(span.body, span.end) : packet.subarray(packet.length);
+  return span ? packet.subarray(span.bodyStart, span.end) : packet.subarray(packet.length);
 }
 
 function stripUnhashedArea(packet: Uint8Array): Buffer {

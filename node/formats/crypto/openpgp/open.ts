@@ -54,7 +54,7 @@ export interface OwnKey {
   readonly publicKey: Uint8Array;
 }
 
-export interface OpenRequest {
+export interface DecryptionRequest {
   /** Armoured or binary. The parsed form is cached per array, so it must not change between recipients. */
   readonly message: Source;
   /** Only the keys of the recipient that the message is decrypted for. A function chooses them by the binary message. */
@@ -79,21 +79,21 @@ type EncryptedReport = Extract<LayerReport, { kind: 'encrypted' }>;
 
 type ScratchFactory = () => Scratch;
 
-/** Like `openToScratch`, with the content in memory. */
-export async function openOpenPgp(request: OpenRequest): Promise<DecryptionResult> {
-  const result = await openToScratch(request, createMemoryScratch);
+/** Like `decryptAndVerifyToScratch`, with the content in memory. */
+export async function decryptOpenPgp(request: DecryptionRequest): Promise<DecryptionResult> {
+  const result = await decryptAndVerifyToScratch(request, createMemoryScratch);
   if (result.kind === 'not-opened') return result;
   return { ...result, content: result.content.slice(0, result.content.sizeBytes) };
 }
 
 /** Never throws because of the message. Rejects if the `keys` process or the scratch space is unavailable. */
-export async function openToScratch(
-  request: OpenRequest,
+export async function decryptAndVerifyToScratch(
+  request: DecryptionRequest,
   createScratch: ScratchFactory,
 ): Promise<DecryptionResult<Octets>> {
   const scratches: Scratch[] = [];
   try {
-    const result = await open(request, () => {
+    const result = await decryptAndVerify(request, () => {
       scratches.push(createScratch());
       return scratches.at(-1) as Scratch;
     });
@@ -104,22 +104,25 @@ export async function openToScratch(
   }
 }
 
-async function open(request: OpenRequest, createScratch: ScratchFactory): Promise<DecryptionResult<Octets>> {
+async function decryptAndVerify(
+  request: DecryptionRequest,
+  createScratch: ScratchFactory,
+): Promise<DecryptionResult<Octets>> {
   let parsed: ParsedMessage;
   try {
     parsed = parseOpenPgpMessage(request.message);
   } catch (error) {
-    return notOpened(failedReport(describeMessageError(error)));
+    return notDecrypted(failedReport(describeMessageError(error)));
   }
   const { binary, parts } = parsed;
-  if (parts === null) return openSigned(binary, request, createScratch);
-  if (parts.integrity === 'none') return notOpened(failedReport('no integrity protection'));
+  if (parts === null) return readSignedMessage(binary, request, createScratch);
+  if (parts.integrity === 'none') return notDecrypted(failedReport('no integrity protection'));
   const ownKeys = typeof request.ownKeys === 'function' ? await request.ownKeys(binary()) : request.ownKeys;
   const found = await findSessionKeys(parts, ownKeys, request);
   if (found.candidates.length === 0) {
     const [unknownMethod] = parts.recipients.flatMap(({ algorithm }) => postQuantumName(algorithm) ?? []);
     const report = buildEncryptionReport(parts, found.recipient, null, 'no-key');
-    return notOpened({ ...report, ...(unknownMethod && { unknownMethod }) });
+    return notDecrypted({ ...report, ...(unknownMethod && { unknownMethod }) });
   }
   for (const sessionKey of found.candidates) {
     const cipher = parts.cipher === null ? sessionKey.algorithm : cipherNameById(parts.cipher);
@@ -133,7 +136,7 @@ async function open(request: OpenRequest, createScratch: ScratchFactory): Promis
       );
     }
   }
-  return notOpened({
+  return notDecrypted({
     ...buildEncryptionReport(parts, found.recipient, null, 'failed'),
     reason: 'damaged, or not for this key',
     // The library has every other cipher. This is reported only to the recipient, who holds the key.
@@ -156,7 +159,7 @@ interface FoundSessionKeys {
 async function findSessionKeys(
   parts: EncryptedParts,
   ownKeys: readonly OwnKey[],
-  request: OpenRequest,
+  request: DecryptionRequest,
 ): Promise<FoundSessionKeys> {
   const candidates: OpenPgpSessionKey[] = [];
   let recipient: NamedAlgorithm | null = null;
@@ -261,16 +264,16 @@ interface DecryptingMessage {
 }
 
 /** Reads a message that is only signed or only compressed. */
-async function openSigned(
+async function readSignedMessage(
   binary: ParsedMessage['binary'],
-  request: OpenRequest,
+  request: DecryptionRequest,
   createScratch: ScratchFactory,
 ): Promise<DecryptionResult<Octets>> {
   let packets: MessagePackets;
   try {
     packets = await readPackets(binary, createScratch(), parseMessage);
   } catch (error) {
-    return notOpened(failedReport(describeMessageError(error)));
+    return notDecrypted(failedReport(describeMessageError(error)));
   }
   return readLiteral(packets, request, null, createScratch);
 }
@@ -278,13 +281,13 @@ async function openSigned(
 /** Extracts the literal data from decrypted packets and verifies the signature. */
 async function readLiteral(
   outer: MessagePackets,
-  request: OpenRequest,
+  request: DecryptionRequest,
   encrypted: EncryptedReport | null,
   createScratch: ScratchFactory,
 ): Promise<DecryptionResult<Octets>> {
   const layers: LayerReport[] = encrypted ? [encrypted] : [];
   const failed = (reason: string): DecryptionResult<never> =>
-    notOpened({ ...(encrypted ?? failedReport('')), outcome: 'failed', reason });
+    notDecrypted({ ...(encrypted ?? failedReport('')), outcome: 'failed', reason });
   const compressed = outer.packets.length === 1 && outer.packets[0] instanceof RawCompressedPacket;
   let inner: Omit<MessagePackets, 'compressed'> = outer;
   try {
@@ -310,7 +313,7 @@ async function readLiteral(
   return { kind: 'opened', content, fileName, layers };
 }
 
-const notOpened = (report: LayerReport): DecryptionResult<never> => ({
+const notDecrypted = (report: LayerReport): DecryptionResult<never> => ({
   kind: 'not-opened',
   layers: [report],
 });

@@ -3,7 +3,7 @@
  *
  * This is cheap enough to count, split and reject untrusted input before the library sees it. Throws `malformed`.
  */
-import { sizeOf } from '#domain/formats/mime/text.ts';
+import { totalByteLength } from '#domain/formats/mime/text.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 
 export const TAG = {
@@ -33,7 +33,7 @@ interface PacketRange {
   /** First octet of the header. */
   readonly start: number;
   /** First octet of the body. */
-  readonly body: number;
+  readonly bodyStart: number;
   /** After the last octet. */
   readonly end: number;
 }
@@ -52,7 +52,7 @@ function readPacketAt(bytes: Uint8Array, start: number): PacketRange {
   if ((first & 0x80) === 0) throw new OpenPgpError('malformed', 'not an OpenPGP packet');
   const span =
     first & 0x40 ? readNewFormatPacket(bytes, start, first & 0x3f) : readOldFormatPacket(bytes, start, first);
-  if (span.end > bytes.length || span.body > bytes.length) {
+  if (span.end > bytes.length || span.bodyStart > bytes.length) {
     throw new OpenPgpError('malformed', 'packet longer than the message');
   }
   return span;
@@ -62,16 +62,16 @@ function readPacketAt(bytes: Uint8Array, start: number): PacketRange {
 function readOldFormatPacket(bytes: Uint8Array, start: number, first: number): PacketRange {
   const tag = (first >> 2) & 0x0f;
   const lengthType = first & 3;
-  if (lengthType === 3) return { tag, start, body: start + 1, end: bytes.length };
+  if (lengthType === 3) return { tag, start, bodyStart: start + 1, end: bytes.length };
   const octets = 1 << lengthType;
-  const body = start + 1 + octets;
-  return { tag, start, body, end: body + readUint(bytes, start + 1, octets) };
+  const bodyStart = start + 1 + octets;
+  return { tag, start, bodyStart, end: bodyStart + readUint(bytes, start + 1, octets) };
 }
 
 /** RFC 9580 §4.2.1; a body in partial lengths is followed to its end. */
 function readNewFormatPacket(bytes: Uint8Array, start: number, tag: number): PacketRange {
   let at = start + 1;
-  let body = -1;
+  let bodyStart = -1;
   for (;;) {
     const first = bytes[at];
     if (first === undefined) throw new OpenPgpError('malformed', 'packet header cut off');
@@ -82,9 +82,9 @@ function readNewFormatPacket(bytes: Uint8Array, start: number, tag: number): Pac
     else if (octets === 1) length = first;
     else if (octets === 2) length = ((first - 192) << 8) + readUint(bytes, at + 1, 1) + 192;
     else length = readUint(bytes, at + 1, 4);
-    if (body < 0) body = at + octets;
+    if (bodyStart < 0) bodyStart = at + octets;
     at += octets + length;
-    if (!partial) return { tag, start, body, end: at };
+    if (!partial) return { tag, start, bodyStart, end: at };
     if (at > bytes.length) throw new OpenPgpError('malformed', 'packet longer than the message');
   }
 }
@@ -107,7 +107,7 @@ export function packetHeader(tag: number, bodyBytes: number): Buffer {
 }
 
 export const packet = (tag: number, ...body: Uint8Array[]): Buffer =>
-  Buffer.concat([packetHeader(tag, sizeOf(body)), ...body]);
+  Buffer.concat([packetHeader(tag, totalByteLength(body)), ...body]);
 
 /** RFC 9580 §3.2: bit count, then the octets without leading zeros. */
 export function encodeMpi(octets: Uint8Array): Buffer {

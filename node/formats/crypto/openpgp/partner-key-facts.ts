@@ -3,7 +3,7 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { PartnerKeyDetails } from '#domain/pki/keys/partner-key.ts';
 import type { OpenPgpKeyDescription } from './public-key.ts';
 
-export function toPartnerKeyFacts(key: OpenPgpKeyDescription): PartnerKeyDetails {
+export function toPartnerKeyDetails(key: OpenPgpKeyDescription): PartnerKeyDetails {
   return {
     publicKey: toBase64Url(key.publicKey),
     addresses: key.addresses,

@@ -39,14 +39,14 @@ export interface OpenPgpKeyDescription {
   readonly publicKey: Uint8Array;
 }
 
-interface RefusedKey {
+interface RejectedKey {
   readonly reason: 'malformed' | 'too-large' | 'secret-key';
   readonly detail: string;
 }
 
 interface KeyImport {
   readonly keys: readonly OpenPgpKeyDescription[];
-  readonly refused: readonly RefusedKey[];
+  readonly refused: readonly RejectedKey[];
 }
 
 /** `selfSignaturesOnly`: for keys from key servers, where anyone can add signatures. */
@@ -55,7 +55,7 @@ export async function importPublicKeys(
   options: { atMs: number; selfSignaturesOnly: boolean },
 ): Promise<KeyImport> {
   const keys: OpenPgpKeyDescription[] = [];
-  const refused: RefusedKey[] = [];
+  const refused: RejectedKey[] = [];
   const attempt = async (task: () => Promise<void> | void): Promise<void> => {
     try {
       await task();
@@ -155,8 +155,8 @@ export function armourKeys(publicKeys: readonly Uint8Array[]): Buffer {
 function withoutThirdPartySignatures(publicKey: Uint8Array): Uint8Array {
   const packets: Uint8Array[] = [];
   let primaryKeyId = '';
-  for (const { tag, start, body, end } of scanPackets(publicKey)) {
-    const content = publicKey.subarray(body, end);
+  for (const { tag, start, bodyStart, end } of scanPackets(publicKey)) {
+    const content = publicKey.subarray(bodyStart, end);
     if (tag === TAG.publicKey) primaryKeyId = fingerprintToKeyId(computeFingerprint(content));
     // Photo ids are never displayed and can be of any size.
     if (tag === TAG.userAttribute) continue;

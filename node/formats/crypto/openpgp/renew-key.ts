@@ -13,9 +13,9 @@ import { joinParts, type KeyPart, packetBody, splitKeyParts, verifySelfSignature
 import { OpenPgpError } from './openpgp-error.ts';
 import { TAG } from './packets.ts';
 import {
-  type ChosenSigner,
   makeSignature,
   type OpenPgpSigner,
+  type SigningContext,
   selectSigningHash,
   signedKeyOctets,
   signedUserIdOctets,
@@ -133,8 +133,8 @@ async function listEncryptionSubkeys(publicKey: Uint8Array, atMs: number): Promi
   const found: string[] = [];
   for (const { keyPacket } of key.subkeys) {
     const id = keyPacket.getKeyID();
-    const encrypts = await key.getEncryptionKey(id, date, undefined, LENIENT_CONFIG).catch(() => null);
-    if (encrypts && !(await key.getSigningKey(id, date, undefined, LENIENT_CONFIG).catch(() => null)))
+    const encryptionKey = await key.getEncryptionKey(id, date, undefined, LENIENT_CONFIG).catch(() => null);
+    if (encryptionKey && !(await key.getSigningKey(id, date, undefined, LENIENT_CONFIG).catch(() => null)))
       found.push(keyPacket.getFingerprint());
   }
   return found;
@@ -144,7 +144,7 @@ async function listEncryptionSubkeys(publicKey: Uint8Array, atMs: number): Promi
 async function prepareSelfSigning(
   signer: OpenPgpSigner,
   atMs: number,
-): Promise<{ parts: KeyPart[]; primary: KeyPart; selfSigner: ChosenSigner }> {
+): Promise<{ parts: KeyPart[]; primary: KeyPart; selfSigner: SigningContext }> {
   const { keyPacket } = await parseKeyCached(signer.publicKey);
   const parts = splitKeyParts(signer.publicKey);
   const [primary] = parts;
@@ -158,7 +158,7 @@ async function prepareSelfSigning(
 }
 
 /** What a self-signature over `part` covers (RFC 9580 §5.2.4). */
-function signedOctets(primary: KeyPart, { tag, body }: KeyPart, { packet }: ChosenSigner): Buffer {
+function signedOctets(primary: KeyPart, { tag, body }: KeyPart, { packet }: SigningContext): Buffer {
   const key = signedKeyOctets(packet.version, primary.body);
   if (tag === TAG.userId) return Buffer.concat([key, signedUserIdOctets(body)]);
   return tag === TAG.publicSubkey ? Buffer.concat([key, signedKeyOctets(packet.version, body)]) : key;

@@ -5,7 +5,7 @@
  * Throws `signing-key-unusable`, or an error from the `keys` process.
  */
 import { enums } from 'openpgp';
-import { sizeOf } from '#domain/formats/mime/text.ts';
+import { totalByteLength } from '#domain/formats/mime/text.ts';
 import { writeArmour } from './armour.ts';
 import { type Source, toChunks } from './chunks.ts';
 import { signedLines } from './cleartext.ts';
@@ -13,10 +13,10 @@ import { cachedPerMinute, parseKeyCached } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
 import { packet, packetHeader, TAG } from './packets.ts';
 import {
-  type ChosenSigner,
   HASHES,
   makeSignature,
   type OpenPgpSigner,
+  type SigningContext,
   selectSigningHash,
 } from './signature-packet.ts';
 
@@ -62,7 +62,7 @@ const findSigningPart = cachedPerMinute(async (key, date) => ({
  * Chooses the key or subkey that is valid for signing, or throws `signing-key-unusable`. A key generated on demand is
  * newer than the message, so its creation time is used instead.
  */
-export async function chooseSigner(signer: OpenPgpSigner, atMs: number): Promise<ChosenSigner> {
+export async function chooseSigner(signer: OpenPgpSigner, atMs: number): Promise<SigningContext> {
   const key = await parseKeyCached(signer.publicKey);
   try {
     const signAtMs = Math.max(atMs, ...key.getKeys().map((part) => part.getCreationTime().getTime()));
@@ -82,12 +82,12 @@ export interface MessageFrame {
 }
 
 export function unsignedFrame(content: Source): MessageFrame {
-  const contentBytes = sizeOf(toChunks(content));
+  const contentBytes = totalByteLength(toChunks(content));
   return { before: literalHeader(contentBytes), contentBytes, after: Buffer.alloc(0) };
 }
 
 /** One-pass signature, literal data, signature: the packets of a signed message (RFC 9580 §10.3). */
-export async function signedFrame(chosen: ChosenSigner, content: Source): Promise<MessageFrame> {
+export async function signedFrame(chosen: SigningContext, content: Source): Promise<MessageFrame> {
   const { packet: after, salt, dataBytes } = await makeSignature(chosen, enums.signature.binary, content);
   const key = chosen.packet;
   const head = [enums.signature.binary, HASHES[chosen.hash].id, key.algorithm];

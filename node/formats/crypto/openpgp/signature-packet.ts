@@ -20,7 +20,7 @@ export interface OpenPgpSigner {
 }
 
 /** A signing key chosen for one signature. */
-export interface ChosenSigner {
+export interface SigningContext {
   readonly signer: OpenPgpSigner;
   readonly packet: AnyKeyPacket;
   readonly hash: SigningHash;
@@ -70,7 +70,7 @@ interface SignatureResult {
  * and issuer.
  */
 export async function makeSignature(
-  { signer, packet: key, hash, atMs }: ChosenSigner,
+  { signer, packet: key, hash, atMs }: SigningContext,
   kind: enums.signature,
   data: Source,
   fields: readonly Uint8Array[] = [],

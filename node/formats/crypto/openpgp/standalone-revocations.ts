@@ -22,10 +22,10 @@ export function findStandaloneRevocations(file: Uint8Array): StandaloneRevocatio
   try {
     for (const binary of isArmoured(file) ? readArmour(file).map((block) => block.binary) : [file]) {
       let followsKey = false;
-      for (const { tag, start, body, end } of scanPackets(binary)) {
+      for (const { tag, start, bodyStart, end } of scanPackets(binary)) {
         if (tag !== TAG.signature) followsKey = tag === TAG.publicKey || tag === TAG.secretKey;
-        else if (!followsKey && binary[body + 1] === KEY_REVOCATION) {
-          const [keyId] = readIssuerKeyIds(binary.subarray(body, end));
+        else if (!followsKey && binary[bodyStart + 1] === KEY_REVOCATION) {
+          const [keyId] = readIssuerKeyIds(binary.subarray(bodyStart, end));
           if (keyId) found.push({ packet: binary.subarray(start, end), keyId });
         }
       }

@@ -28,7 +28,7 @@ const IV_BYTES = 16;
 const PERMISSIONS = -1324;
 
 /** `not-latin`: revision 4 cannot encode the password. The first three come from SASLprep (RFC 4013). */
-export type SecurityRefusal = 'empty' | 'prohibited' | 'mixed-direction' | 'too-long' | 'not-latin';
+export type PasswordProblem = 'empty' | 'prohibited' | 'mixed-direction' | 'too-long' | 'not-latin';
 
 export interface PdfSecurity {
   readonly algorithm: PdfAlgorithm;
@@ -42,7 +42,7 @@ export interface PdfSecurity {
 export function createPdfSecurity(
   algorithm: PdfAlgorithm,
   password: string,
-): PdfSecurity | { readonly refused: SecurityRefusal } {
+): PdfSecurity | { readonly refused: PasswordProblem } {
   const prepared = saslPrep(password);
   if ('refused' in prepared) return prepared;
   return algorithm === 'aes-256' ? createAes256Security(prepared.text) : createAes128Security(prepared.text);
@@ -61,7 +61,7 @@ const REPETITIONS = 64;
 const HASHES = ['sha256', 'sha384', 'sha512'] as const;
 
 /** `password` is in SASLprep form. The owner entries are random, so no password matches them, which also halves the work. */
-function createAes256Security(password: string): PdfSecurity | { refused: SecurityRefusal } {
+function createAes256Security(password: string): PdfSecurity | { refused: PasswordProblem } {
   const octets = Buffer.from(password, 'utf8');
   if (octets.length > PASSWORD_BYTES_MAX) return { refused: 'too-long' };
   const fileKey = randomBytes(KEY_BYTES);
@@ -126,7 +126,7 @@ const HASH_ROUNDS = 50;
 const CIPHER_ROUNDS = 20;
 
 /** The owner entry is random, so the user password cannot be recovered from it. */
-function createAes128Security(password: string): PdfSecurity | { refused: SecurityRefusal } {
+function createAes128Security(password: string): PdfSecurity | { refused: PasswordProblem } {
   // PDFDocEncoding is ASCII and Latin-1 where all readers agree on it.
   if (/[^\u0020-\u007e\u00a1-\u00ac\u00ae-\u00ff]/.test(password)) return { refused: 'not-latin' };
   if (password.length > AES128_PASSWORD_BYTES_MAX) return { refused: 'too-long' };

@@ -38,11 +38,11 @@ interface Pkcs12Entry {
 export interface Pkcs12Request {
   readonly keys: readonly Pkcs12Entry[];
   /** The issuing CAs' certificates, in DER. */
-  readonly authorities: readonly Uint8Array[];
+  readonly caCertificates: readonly Uint8Array[];
   readonly password: string;
 }
 
-export function writePkcs12({ keys, authorities, password }: Pkcs12Request): Buffer {
+export function writePkcs12({ keys, caCertificates, password }: Pkcs12Request): Buffer {
   if (keys.length > KEYS_MAX) throw new RangeError(`${keys.length} keys in one file`);
   const encrypt = createPasswordCipher(password);
   const certificateBags: DerNode[] = [];
@@ -57,7 +57,7 @@ export function writePkcs12({ keys, authorities, password }: Pkcs12Request): Buf
     const shrouded = explicit(0, sequence(scheme, octetString(ciphertext)));
     keyBags.push(sequence(oid(OID.shroudedKeyBag), shrouded, bagAttributes));
   }
-  for (const der of authorities) certificateBags.push(sequence(...certificateBag(der)));
+  for (const der of caCertificates) certificateBags.push(sequence(...certificateBag(der)));
   const certificateContent = encryptedContent(encrypt(encodeDer(sequence(...certificateBags))));
   const safe = encodeDer(sequence(certificateContent, dataContent(encodeDer(sequence(...keyBags)))));
   return encodeDer(sequence(integer(3), dataContent(safe), buildMacData(safe, password)));

@@ -93,7 +93,7 @@ export interface PkiRequest {
 export async function writePkiMessage(request: PkiRequest): Promise<Buffer> {
   const { type, content, transaction, recipient, certificate, sign, atMs } = request;
   const envelope = createEnvelope(toOctets(content), {
-    recipients: [{ certificate: recipient, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' }],
+    recipients: [{ certificate: recipient, transport: 'rsa-pkcs1', identifierType: 'issuer-and-serial' }],
     algorithm: 'aes-128-cbc',
   });
   const attributes = [

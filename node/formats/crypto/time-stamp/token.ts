@@ -45,7 +45,7 @@ export function readTimeStamp(token: Uint8Array, stampedData: Uint8Array): TimeS
   if (info === null) return null;
   const { hashOid, hash, ...rest } = info;
   const digest = digestByOid(hashOid);
-  if (digest === null || digest.strength !== 'fine') return null;
+  if (digest === null || digest.strength !== 'strong') return null;
   if (!createHash(digest.hash).update(stampedData).digest().equals(hash)) return null;
   return { ...rest, certificate, certificates: report.certificates };
 }

@@ -6,7 +6,7 @@ import { formatDn } from './distinguished-name.ts';
 import { allowsMailUsage, certificateAddresses, isCa } from './mail-usage.ts';
 
 /** `keyId`: our key record, when the private key is ours. */
-export function toCertificateFacts(certificate: X509Certificate, keyId: string | null): CertificateDetails {
+export function toCertificateDetails(certificate: X509Certificate, keyId: string | null): CertificateDetails {
   return {
     sha256: certificate.sha256,
     der: toBase64Url(certificate.der),

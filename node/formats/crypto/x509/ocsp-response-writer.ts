@@ -25,8 +25,13 @@ import type { OcspCertStatus } from './ocsp-response.ts';
 import { writeSignatureAlgorithm } from './signature-algorithm.ts';
 
 /** §4.2.1, by number. */
-const REFUSALS = { 'malformed-request': 1, 'internal-error': 2, 'try-later': 3, unauthorized: 6 } as const;
-export type OcspRefusal = keyof typeof REFUSALS;
+const ERROR_STATUSES = {
+  'malformed-request': 1,
+  'internal-error': 2,
+  'try-later': 3,
+  unauthorized: 6,
+} as const;
+export type OcspErrorStatus = keyof typeof ERROR_STATUSES;
 
 export interface OcspStatusEntry {
   readonly id: CertificateId;
@@ -40,8 +45,8 @@ export interface OcspSigner {
   readonly chain: readonly X509Certificate[];
 }
 
-export const writeOcspRefusal = (refusal: OcspRefusal): Buffer =>
-  encodeDer(sequence(enumerated(REFUSALS[refusal])));
+export const writeOcspErrorResponse = (refusal: OcspErrorStatus): Buffer =>
+  encodeDer(sequence(enumerated(ERROR_STATUSES[refusal])));
 
 export function writeOcspResponse(
   entries: readonly OcspStatusEntry[],

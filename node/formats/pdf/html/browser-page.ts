@@ -67,7 +67,7 @@ export const renderHeadingHtml = (kind: string, title: string): string =>
 export const renderImageHtml = (url: string, alt: string): string =>
   `<p><img src="${escapeHtml(url)}" alt="${escapeHtml(alt)}"></p>`;
 
-export const renderRemarkHtml = (text: string): string => text && `<i>${escapeHtml(text)}</i>`;
+export const renderPlaceholderHtml = (text: string): string => text && `<i>${escapeHtml(text)}</i>`;
 
 class PageWriter {
   readonly out: string[] = [];
@@ -97,14 +97,16 @@ class PageWriter {
       return;
     }
     if (tag === 'img' && this.#imageUrl(attributes.src ?? '') === null) {
-      this.out.push(renderRemarkHtml(this.#ports.placeholder(attributes.src ?? '', attributes.alt ?? '')));
+      this.out.push(
+        renderPlaceholderHtml(this.#ports.placeholder(attributes.src ?? '', attributes.alt ?? '')),
+      );
       return;
     }
     this.#inStyle = tag === 'style';
     const { href } = attributes;
     const index = tag === 'a' && href !== undefined ? this.#ports.linkUrls.push(null) - 1 : null;
     if (index !== null) this.#link = { href: href ?? '', index, linkText: '' };
-    const styledAttributes = tag === 'img' ? { ...attributes, style: pictureStyle(attributes) } : attributes;
+    const styledAttributes = tag === 'img' ? { ...attributes, style: imageStyle(attributes) } : attributes;
     const safeAttributes = Object.entries(styledAttributes).flatMap(([key, value]) =>
       this.#renderAttribute(key, value),
     );
@@ -176,7 +178,7 @@ function resolveSymbolFont(
 }
 
 /** An image with both dimensions keeps its aspect ratio when it has to shrink to fit the page. */
-function pictureStyle(attributes: Readonly<Record<string, string>>): string {
+function imageStyle(attributes: Readonly<Record<string, string>>): string {
   const { style = '' } = attributes;
   const [width, height] = parseImageDimensions(attributes, EM);
   if (width === null || height === null) return style;

@@ -175,12 +175,12 @@ export function renderTemplatePreview(input: PreviewRequest, nowMs: number): Tem
     case 'notice': {
       const password = { kind: 'disclosed', text: SAMPLE_PASSWORD, isRenewed: false } as const;
       const recipients = [{ address: PARTNER, outcome: { kind: 'pdf', password } as const }];
-      const writtenAt = formatZonedTime(nowMs, language, 'UTC');
+      const sentAt = formatZonedTime(nowMs, language, 'UTC');
       const subject = PDF_LABELS[language].subject;
       const notice = buildSenderNotice({
         language,
         subject,
-        writtenAt,
+        sentAt,
         recipients,
         subjectPasswordProblem: null,
       });
@@ -228,7 +228,7 @@ function renderSheetSvg(
   };
   if (sheet === 'cover')
     drawCoverPage(pages, { from: sender, to: PARTNER, cc: '', subject: labels.subject, date });
-  else drawLastPage(pages, { address: 'https://portal.invalid/', untilMs: nowMs });
+  else drawLastPage(pages, { url: 'https://portal.invalid/', untilMs: nowMs });
   drawFooters(pages);
   return (flow.painters[0] as SvgPainter).svg();
 }

@@ -71,11 +71,13 @@ export class PdfValueParser {
 
   /** Reads the rest of `12 0 R`, after the first number. */
   #readReference(first: string): { ref: number } | null {
-    const match = /^\d+$/.test(first) ? /[\0\t\n\f\r ]+0[\0\t\n\f\r ]+R(?![^\0\t\n\f\r ()<>[\]{}/%])/y : null;
-    if (match === null) return null;
-    match.lastIndex = this.position;
-    if (!match.test(this.text)) return null;
-    this.position = match.lastIndex;
+    const pattern = /^\d+$/.test(first)
+      ? /[\0\t\n\f\r ]+0[\0\t\n\f\r ]+R(?![^\0\t\n\f\r ()<>[\]{}/%])/y
+      : null;
+    if (pattern === null) return null;
+    pattern.lastIndex = this.position;
+    if (!pattern.test(this.text)) return null;
+    this.position = pattern.lastIndex;
     return { ref: Number(first) };
   }
 

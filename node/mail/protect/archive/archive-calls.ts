@@ -12,7 +12,7 @@ const CHUNK_BYTES = 16 * 1024 * 1024;
 /** After this, the worker ends and the last message is dropped from memory. */
 const IDLE_TIMEOUT_MS = 60_000;
 
-export interface ArchiveCalls {
+export interface ArchiveClient {
   /** `offset: 0` begins a new message. */
   putArchived(request: { at: number; chunk: Uint8Array }): Promise<null>;
   /** `sizeBytes` is null if nothing was decrypted. */
@@ -26,7 +26,7 @@ const unavailableError = (message: string): Error =>
   Object.assign(new Error(message), { code: 'unavailable' });
 
 export function createArchiveCalls(createPool: () => WorkerPool<ArchiveJob, ArchiveResult>): {
-  readonly calls: ArchiveCalls;
+  readonly calls: ArchiveClient;
   stop(): Promise<void>;
 } {
   let pool: WorkerPool<ArchiveJob, ArchiveResult> | null = null;
@@ -43,7 +43,7 @@ export function createArchiveCalls(createPool: () => WorkerPool<ArchiveJob, Arch
     if (pool?.runningJobs) idleTimer.refresh();
     else void stop();
   }, IDLE_TIMEOUT_MS).unref();
-  const calls: ArchiveCalls = {
+  const calls: ArchiveClient = {
     async putArchived({ at, chunk }) {
       idleTimer.refresh();
       chunks = [...(at === 0 ? [] : chunks), Buffer.from(chunk)];
@@ -56,7 +56,7 @@ export function createArchiveCalls(createPool: () => WorkerPool<ArchiveJob, Arch
       pool ??= createPool();
       const result = await pool.run({ ...job, archived }, 'shared');
       idleTimer.refresh();
-      if (result.kind === 'later' && !result.isUncertain) throw unavailableError(result.reason);
+      if (result.kind === 'deferred' && !result.isUncertain) throw unavailableError(result.reason);
       if (result.kind !== 'done')
         return { facts: { outcome: 'failed', notes: [result.reason] }, sizeBytes: null };
       decrypted = result.report.decrypted;
@@ -72,7 +72,7 @@ export function createArchiveCalls(createPool: () => WorkerPool<ArchiveJob, Arch
 
 /** The caller's side. Calls must not overlap. A result larger than `bytesMax` is reported as failed. */
 export async function decryptInChunks(
-  calls: ArchiveCalls,
+  calls: ArchiveClient,
   { archived, ...job }: ArchiveJob,
   bytesMax: number,
 ): Promise<ArchiveResult> {

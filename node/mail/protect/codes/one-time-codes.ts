@@ -27,7 +27,7 @@ type IssuedCode =
   { readonly kind: 'issued'; readonly code: string } | { readonly kind: 'wait'; readonly waitMs: number };
 
 /** `expired`: there is no valid code, because it is too old, was used, or was guessed at too often. */
-type CodeResult = 'right' | 'wrong' | 'expired';
+type CodeResult = 'correct' | 'wrong' | 'expired';
 
 /** The caller sends the code. */
 export async function issueCode(ports: CodePorts, subject: string): Promise<IssuedCode> {
@@ -45,7 +45,7 @@ export async function verifyCode(ports: CodePorts, subject: string, entered: str
   const isCorrect = matches(entered, codes.deriveCode(id));
   const { kind } = await codes.run({ type: 'TryCode', id, isCorrect, at: ports.nowMs() });
   if (kind === 'refused') return 'expired';
-  return isCorrect ? 'right' : 'wrong';
+  return isCorrect ? 'correct' : 'wrong';
 }
 
 /** `subject` must change with the password. After too many wrong guesses, the correct password fails too. */

@@ -86,7 +86,7 @@ export function createContactCodes(ports: ContactPorts & CodePorts): ContactCode
         to: parties.from,
         language,
         expiresAtMs: nowMs() + CODE_VALID_MINUTES * MINUTE_MS,
-        traced: { purpose: 'code' },
+        traceFields: { purpose: 'code' },
         content: contactCodeNotice(language, { code: issued.code, company, minutes: CODE_VALID_MINUTES }),
       });
       return { kind: 'sent' };
@@ -97,7 +97,7 @@ export function createContactCodes(ports: ContactPorts & CodePorts): ContactCode
       if (typeof parties === 'string') return { kind: 'codeExpired' };
       const { from, to, subject } = parties;
       const result = await verifyCode(ports, subject, code);
-      if (result !== 'right') return { kind: result === 'wrong' ? 'wrongCode' : 'codeExpired' };
+      if (result !== 'correct') return { kind: result === 'wrong' ? 'wrongCode' : 'codeExpired' };
       const ticket = { kind: 'ticket', from, to, expiresAtMs: nowMs() + TICKET_TTL_MS } as const;
       return { kind: 'correct', ticket: await sealVisitorToken(ports, ticket) };
     },

@@ -3,14 +3,14 @@
  * the permit, so a webmail server can neither choose the recipient nor claim an address that nobody proved.
  */
 
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import { confirmationNotice } from '#domain/partners/contact/notices.ts';
 import type { VisitorSubmissionHeader } from '#domain/partners/contact/visitor-submission.ts';
 import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
-import { isWrittenBy } from '#domain/partners/webmail/submission.ts';
+import { hasFromAddress } from '#domain/partners/webmail/submission.ts';
 import { visitorMessageId } from '#domain/policy/planning/conversation-marks.ts';
 import { sendNotice } from '#node/mail/protect/notices/send-notice.ts';
-import type { BrowserMail } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
+import type { BrowserMessage } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
 import { getDomainBranding } from '#node/partners/page-kit/branding.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
@@ -22,16 +22,16 @@ export async function importVisitorMessage(
   ports: ContactPorts,
   id: string,
   { header, octets }: Pick<OpenedFile<VisitorSubmissionHeader>, 'header' | 'octets'>,
-  spool: (message: BrowserMail) => Promise<void>,
+  spool: (message: BrowserMessage) => Promise<void>,
 ): Promise<void> {
   const { models, nowMs } = ports;
   const permit = await openVisitorToken(ports, 'permit', header.permit);
   if (permit?.id !== id || octets.sizeBytes > permit.sizeBytes)
     throw new Error('the message has no valid permit');
   const { from, to, place, name, language } = permit;
-  if (!isWrittenBy(octets, from)) throw new Error('the author is not the visitor in the permit');
+  if (!hasFromAddress(octets, from)) throw new Error('the author is not the visitor in the permit');
   if (models.users.findDomain(to) === null) throw new Error('the recipient is not in a hosted domain');
-  const domain = domainOf(to);
+  const domain = getDomain(to);
   await spool({
     id,
     listener: place,

@@ -1,7 +1,7 @@
 /** Creates the upload links that a subject command requests, and lets their owner revoke them. Both need a majority. */
 
 import { createHmac } from 'node:crypto';
-import { addressKey, domainOf } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type IssuedLink, uploadInvitation, uploadLinksNotice } from '#domain/partners/contact/notices.ts';
 import {
@@ -101,5 +101,5 @@ export async function manageUploadLink(
   const link = models.contact.links.get(id);
   if (!link) return { kind: 'unknown' };
   const { issuedTo, expiresAt: expiresAtMs } = link;
-  return { kind: uploadLinkState(link, at), domain: domainOf(link.owner), issuedTo, expiresAtMs };
+  return { kind: uploadLinkState(link, at), domain: getDomain(link.owner), issuedTo, expiresAtMs };
 }

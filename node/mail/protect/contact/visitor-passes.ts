@@ -1,5 +1,5 @@
 /** Decides whether a ticket or an upload link entitles its holder to write, and admits messages within the limits. */
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { uploadLinkState } from '#domain/partners/contact/upload-link.ts';
 import { findSenderName } from '#node/mail/protect/notices/letterhead.ts';
@@ -7,17 +7,20 @@ import { createMessageQuota } from '#node/partners/limits/usage-log.ts';
 import { deriveUploadId } from '#node/partners/webmail/protocol/visitor-links.ts';
 import type {
   ADMIT_MESSAGE,
-  OPEN_PASS,
   ParamsOf,
   ResultOf,
-  VisitorPass,
+  VERIFY_VISITOR_PASS,
+  VisitorCredential,
 } from '#node/partners/webmail/protocol/visitor-requests.ts';
 import type { ContactPorts } from './contact-ports.ts';
 import { openVisitorToken, sealVisitorToken } from './visitor-tokens.ts';
 
 const PERMIT_TTL_MS = 30 * DAY_MS; // The message may have to outlast an outage of all gateways.
 
-export async function openPass(ports: ContactPorts, pass: VisitorPass): Promise<ResultOf<typeof OPEN_PASS>> {
+export async function verifyVisitorPass(
+  ports: ContactPorts,
+  pass: VisitorCredential,
+): Promise<ResultOf<typeof VERIFY_VISITOR_PASS>> {
   const { models, nowMs } = ports;
   const { contact, users } = models;
   if ('link' in pass) {
@@ -27,7 +30,7 @@ export async function openPass(ports: ContactPorts, pass: VisitorPass): Promise<
     const isOpen = contact.settings.uploadLinks && uploadLinkState(link, nowMs()) === 'active';
     return isOpen
       ? { kind: 'open', from, to, name: findSenderName(models, to), expiresAtMs }
-      : { kind: 'closed', domain: domainOf(to) };
+      : { kind: 'closed', domain: getDomain(to) };
   }
   const ticket = await openVisitorToken(ports, 'ticket', pass.ticket);
   const mailbox = contact.settings.mailboxes.find(({ address }) => address === ticket?.to);
@@ -48,7 +51,7 @@ export function createMessageAdmission(
 ): (params: ParamsOf<Admit>) => Promise<ResultOf<Admit>> {
   const checkQuota = createMessageQuota();
   return async ({ pass, id, sizeBytes, peer, language }) => {
-    const opened = await openPass(ports, pass);
+    const opened = await verifyVisitorPass(ports, pass);
     if (opened.kind === 'closed') return opened;
     const { from, to, name } = opened;
     const atMs = ports.nowMs();

@@ -2,7 +2,7 @@
 
 import type { Language } from '#domain/kernel/language.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import type { ClockWatch } from '#node/platform/clock/clock-watch.ts';
+import type { ClockMonitor } from '#node/platform/clock/clock-watch.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { CommandMeta } from '#node/storage/ledger/execute.ts';
@@ -20,7 +20,7 @@ export interface ProtectContext extends SystemQueuePorts {
   readonly feed: Pick<ModelsFeed, 'waitForPosition'>;
   readonly nowMs: () => number;
   /** If absent, the clock is trusted. */
-  readonly clock?: ClockWatch;
+  readonly clock?: ClockMonitor;
   readonly log: Log;
 }
 

@@ -139,7 +139,7 @@ export function createCertificateActivation(ports: ActivationPorts): Certificate
 
 /** Returns null for a self-signed certificate, which has no CA to wait for. */
 function toInactiveCertificate(
-  { address, capabilities, untrustedSigner, signedAtMs, mail }: SignerAnnouncement,
+  { address, capabilities, untrustedSigner, signedAtMs, messageRef }: SignerAnnouncement,
   [leaf, ...issuers]: readonly X509Certificate[],
   nowMs: number,
 ): InactiveCertificate | null {
@@ -163,7 +163,7 @@ function toInactiveCertificate(
             capabilities: toStoredCapabilities(capabilities),
           }
         : null,
-    reason: importReason(mail, 'with the signed message'),
+    reason: importReason(messageRef, 'with the signed message'),
     lastAtMs: nowMs,
   };
 }

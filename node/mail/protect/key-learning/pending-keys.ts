@@ -39,7 +39,7 @@ export function createStoredKeyCheck({ models, feed, ledger, pendingImports }: S
   const isStored = (id: string): boolean =>
     !isNewCertificate(models.certificates.get(id)) ||
     models.partnerKeys.get(id) !== null ||
-    models.authorities.findAnchor(id) !== null ||
+    models.cas.findAnchor(id) !== null ||
     models.publicRoots.store.roots.some(({ sha256 }) => sha256 === id);
   return async (ids: readonly string[]): Promise<boolean> => {
     const inFlight = ids.flatMap((id) => pendingImports.get(id) ?? []);

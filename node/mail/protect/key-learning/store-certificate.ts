@@ -10,7 +10,7 @@ import { hash } from 'node:crypto';
 import { type CertificateCommand, isNewCertificate } from '#domain/pki/certificates/certificate.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { SignerAnnouncement } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import { findOtherEncodings } from '#node/pki/validation/other-encodings.ts';
@@ -46,7 +46,12 @@ export async function importPath(
   // The anchor is already stored. The leaf is imported last, so that it never lacks its path.
   const withoutAnchor = path.length > 1 ? path.slice(0, -1) : path;
   for (const certificate of withoutAnchor.filter(isNew).reverse()) {
-    const command = buildImportCommand(models, toCertificateFacts(certificate, null), 'signed-mail', nowMs());
+    const command = buildImportCommand(
+      models,
+      toCertificateDetails(certificate, null),
+      'signed-mail',
+      nowMs(),
+    );
     // The same id each time, so that the outbox buffers a retried import once.
     const meta = nodeMeta(node, hash('sha256', `${certificate.sha256} ${reason}`), reason, command.at);
     if ((await ports.outbox.record({ of: 'certificate', command, meta })) !== 'recorded') return false;
@@ -59,18 +64,21 @@ export function createCertificateImporter(ports: ImportPorts): AnnouncementHandl
   const { models, validator, pendingImports, log } = ports;
 
   async function store(announcement: SignerAnnouncement): Promise<void> {
-    const { address, replyCertificate, isAttached = false, mail } = announcement;
+    const { address, replyCertificate, isAttached = false, messageRef } = announcement;
     if (replyCertificate === null) return;
     const { path, problem, unknownChain } = await validator.buildEncryptionPath(
       replyCertificate.certificate,
       replyCertificate.others,
     );
     if (unknownChain) return ports.keepInactive(announcement, unknownChain);
-    const reason = importReason(mail, isAttached ? 'attached to the message' : 'with the signed message');
+    const reason = importReason(
+      messageRef,
+      isAttached ? 'attached to the message' : 'with the signed message',
+    );
     // Revocation is checked again for each message. Without the certificate, a reply could leave unencrypted.
     if (path === null || (problem !== null && problem !== 'revocation-unknown')) return;
     if (!(await importPath(ports, path, reason))) return;
-    log.info({ address, mail: mail.spoolId }, 'imported the certificate of an external user');
+    log.info({ address, mail: messageRef.spoolId }, 'imported the certificate of an external user');
   }
 
   return (announcement) => {
@@ -97,7 +105,7 @@ type ImportCertificate = Extract<CertificateCommand, { type: 'ImportCertificate'
 
 export function buildImportCommand(
   { certificates }: ProtectContext['models'],
-  facts: ReturnType<typeof toCertificateFacts>,
+  facts: ReturnType<typeof toCertificateDetails>,
   origin: ImportCertificate['origin'],
   at: number,
 ): ImportCertificate {

@@ -17,7 +17,7 @@ import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-ke
 import type { KeySource } from '#domain/pki/partners/key-search.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { DescribedKey, FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
@@ -44,8 +44,8 @@ async function store(ports: FoundKeyPorts, found: FoundKeys): Promise<void> {
   const { models, nowMs } = ports;
   const source = models.keySearch.search.sources.find(({ name }) => name === found.source);
   // A refresh only adds the owner's updates to a known key, so it applies to any address.
-  if (!source || (found.mail && models.users.findDomain(found.address) !== null)) return;
-  const reason = `found at ${source.name}${found.mail ? ` for the message ${found.mail.spoolId}` : ''}`;
+  if (!source || (found.messageRef && models.users.findDomain(found.address) !== null)) return;
+  const reason = `found at ${source.name}${found.messageRef ? ` for the message ${found.messageRef.spoolId}` : ''}`;
   const meta = nodeMeta(ports.node, randomUUID(), reason, nowMs());
   try {
     for (const der of found.certificates) await storeCertificate(ports, found, source, der, meta);
@@ -67,7 +67,7 @@ async function storeCertificate(
 ): Promise<void> {
   const { models, validator } = ports;
   const leaf = readCertificateCached(der);
-  const facts = toCertificateFacts(leaf, null);
+  const facts = toCertificateDetails(leaf, null);
   const hasAddress = facts.addresses.some(
     (certificateAddress) => addressKey(certificateAddress) === addressKey(address),
   );
@@ -84,7 +84,7 @@ async function storeCertificate(
   const isNew = ({ sha256 }: X509Certificate): boolean => isNewCertificate(models.certificates.get(sha256));
   // The leaf is imported last, so that it never lacks its path.
   for (const certificate of toImport.filter(isNew).reverse()) {
-    const certificateFacts = toCertificateFacts(certificate, null);
+    const certificateFacts = toCertificateDetails(certificate, null);
     const command = buildImportCommand(
       models,
       certificateFacts,
@@ -103,7 +103,7 @@ async function storeCertificate(
 
 async function storeOpenPgpKey(
   ports: FoundKeyPorts,
-  { address, mail }: FoundKeys,
+  { address, messageRef }: FoundKeys,
   { fingerprint, facts, revoked }: DescribedKey,
   source: KeySource,
   meta: CommandMeta,
@@ -113,7 +113,8 @@ async function storeOpenPgpKey(
   const at = meta.atMs;
   const command = { type: 'ImportPartnerKey', fingerprint, origin, ...facts, revoked, at } as const;
   const result = await execute(ports.ledger, partnerKeyDecider, stream, command, stepMeta(meta, fingerprint));
-  if (result.kind === 'refused' || !mail || !source.vouches || result.state.status !== 'untrusted') return;
+  if (result.kind === 'refused' || !messageRef || !source.vouches || result.state.status !== 'untrusted')
+    return;
   // A key that arrived earlier by email may have other addresses, for which the source does not vouch.
   const names = result.state.facts.addresses.map(addressKey);
   if (names.some((name) => name !== addressKey(address))) return;

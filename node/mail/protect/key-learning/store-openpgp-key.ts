@@ -7,7 +7,7 @@ import { randomUUID } from 'node:crypto';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
-import type { SentKey } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import type { ReceivedOpenPgpKey } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { ProtectContext } from '../context/context.ts';
@@ -28,7 +28,7 @@ interface ImportKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs
 }
 
 /** The caller must have verified that the key has the address and that all its new packets are self-signed. */
-export type ImportOpenPgpKey = (sentKey: SentKey) => void;
+export type ImportOpenPgpKey = (receivedKey: ReceivedOpenPgpKey) => void;
 
 export function createOpenPgpKeyImporter(ports: ImportKeyPorts): ImportOpenPgpKey {
   const { models, outbox, pendingImports, node, log, nowMs } = ports;
@@ -37,7 +37,7 @@ export function createOpenPgpKeyImporter(ports: ImportKeyPorts): ImportOpenPgpKe
     models.partnerKeys.listUntrusted().filter((key) => !models.partners.hasPinned(key)).length;
 
   /** Why a new key is not imported; null if it is. */
-  function skipReason({ address, signed, sentAtMs, revoked, facts }: SentKey): string | null {
+  function skipReason({ address, signed, sentAtMs, revoked, facts }: ReceivedOpenPgpKey): string | null {
     const { usages } = facts;
     if (revoked || usages.length === 0 || (!signed && !usages.includes('encrypt')))
       return 'the key is revoked or unusable';
@@ -60,12 +60,12 @@ export function createOpenPgpKeyImporter(ports: ImportKeyPorts): ImportOpenPgpKe
     return at - lastUpdateMs < UPDATE_INTERVAL_MIN_MS ? 'the key was already updated today' : null;
   }
 
-  return (sentKey) => {
-    const { address, fingerprint, origin, signed, facts, revoked, mail } = sentKey;
+  return (receivedKey) => {
+    const { address, fingerprint, origin, signed, facts, revoked, messageRef } = receivedKey;
     if (pendingImports.has(fingerprint) || models.users.findDomain(address) !== null) return;
     const at = nowMs();
     const known = models.partnerKeys.get(fingerprint);
-    const skipped = known ? skipUpdateReason(known, revoked, at) : skipReason(sentKey);
+    const skipped = known ? skipUpdateReason(known, revoked, at) : skipReason(receivedKey);
     if (skipped !== null) {
       log.info({ address, fingerprint, why: skipped }, 'OpenPGP key from a message not imported');
       return;
@@ -73,7 +73,7 @@ export function createOpenPgpKeyImporter(ports: ImportKeyPorts): ImportOpenPgpKe
     const command = { type: 'ImportPartnerKey', fingerprint, origin, ...facts, revoked, at } as const;
     const decision = partnerKeyDecider.decide(command, known ?? partnerKeyDecider.initialState);
     if (decision.kind === 'refused' || decision.events.length === 0) return;
-    const reason = importReason(mail, signed ? 'with the signed message' : 'with the message');
+    const reason = importReason(messageRef, signed ? 'with the signed message' : 'with the message');
     const meta = nodeMeta(node, randomUUID(), reason, at);
     updatedAtMs.set(fingerprint, at);
     const pending = outbox

@@ -6,13 +6,13 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { addressKey, domainOf } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateDecider, isNewCertificate } from '#domain/pki/certificates/certificate.ts';
 import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
 import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { FirstUseOffer } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import { findDiscoveredDomain } from '#node/pki/keyring/discovered-keys.ts';
 import {
@@ -41,7 +41,7 @@ interface FirstUsePorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' 
 
 /** Whether the setting covers this address, and nothing has been decided about the key. */
 export function isEligibleForFirstUse(models: ReadModels, address: string, id: string): boolean {
-  if (!models.keyAssignments.trustsFirstUse(domainOf(address)) || models.users.findDomain(address) !== null)
+  if (!models.keyAssignments.trustsFirstUse(getDomain(address)) || models.users.findDomain(address) !== null)
     return false;
   const fingerprint = id.slice(id.indexOf('/') + 1);
   const certificate = models.certificates.get(fingerprint);
@@ -73,13 +73,15 @@ async function decide(
   const { models, ledger, nowMs } = ports;
   const { address, key, signingDomain } = offer;
   const id = `${key.technology}/${key.fingerprint}`;
-  const reason = `${importReason(offer.mail, 'with the signed message')}, DKIM signature of ${signingDomain}`;
+  const reason = `${importReason(offer.messageRef, 'with the signed message')}, DKIM signature of ${signingDomain}`;
   const meta = nodeMeta(ports.node, randomUUID(), reason, nowMs());
   const pinned = models.partners.pinnedKey(address);
   const candidate = toCandidate(models, offer, meta.atMs);
   if (typeof candidate === 'string') return candidate;
   const obstacle =
-    pinned === id || candidate.isRenewalOf(pinned) ? null : await findObstacle(ports, offer, candidate);
+    pinned === id || candidate.isRenewalOf(pinned)
+      ? null
+      : await findRejectionReason(ports, offer, candidate);
   const record = async (fact: ImportFact | null): Promise<void> => {
     if (fact) await recordFact(ledger, { ...fact, meta: metaForStep(meta, 'import') });
     await catchUp(ports);
@@ -103,7 +105,7 @@ async function decide(
   const result = await execute(ledger, partnerDecider, partnerStream(address), command, meta);
   if (result.kind === 'refused') return 'has-key';
   await record(candidate.importForUse);
-  ports.log.info({ address, key: id, mail: offer.mail.spoolId }, 'trusted a key on first use');
+  ports.log.info({ address, key: id, mail: offer.messageRef.spoolId }, 'trusted a key on first use');
   return 'accepted';
 }
 
@@ -126,16 +128,23 @@ function toCandidate(
   at: number,
 ): Candidate | FirstUseOutcome {
   if (key.technology === 'openpgp') {
-    const { fingerprint, sent } = key;
-    const facts = sent?.facts ?? models.partnerKeys.get(fingerprint)?.facts;
-    if (!facts?.usages.includes('encrypt') || sent?.revoked || (facts.expiresAt ?? Infinity) <= at)
+    const { fingerprint, receivedKey } = key;
+    const facts = receivedKey?.facts ?? models.partnerKeys.get(fingerprint)?.facts;
+    if (!facts?.usages.includes('encrypt') || receivedKey?.revoked || (facts.expiresAt ?? Infinity) <= at)
       return 'unusable';
     const command =
-      sent && ({ type: 'ImportPartnerKey', fingerprint, origin: sent.origin, ...sent.facts, at } as const);
+      receivedKey &&
+      ({
+        type: 'ImportPartnerKey',
+        fingerprint,
+        origin: receivedKey.origin,
+        ...receivedKey.facts,
+        at,
+      } as const);
     const importForUse = command && ({ of: 'partner-key', command } as const);
     return { importForUse, importForReview: null, isRenewalOf: () => false, hasSameKey: () => false };
   }
-  const facts = toCertificateFacts(readCertificateCached(key.certificate), null);
+  const facts = toCertificateDetails(readCertificateCached(key.certificate), null);
   if (!facts.usages.includes('encrypt') || facts.usages.includes('ca') || facts.notAfter < at)
     return 'unusable';
   // It would count as a certificate of those addresses too, and conflict with their real ones.
@@ -164,7 +173,7 @@ const isAwaitingReview = ({ origin, trust, status }: KnownCertificate): boolean 
   origin === 'changed-key' && trust === 'by-path' && status === 'known';
 
 /** An OpenPGP key that merely awaits review is no obstacle, because anyone could have sent it. */
-async function findObstacle(
+async function findRejectionReason(
   { models, validator, nowMs }: FirstUsePorts,
   { address, key }: FirstUseOffer,
   { hasSameKey }: Candidate,
@@ -181,7 +190,7 @@ async function findObstacle(
   const certificate = await findEncryptionCertificate(models, address, validator, nowMs());
   if (
     certificate.found ||
-    certificate.unchecked ||
+    certificate.failedLookup ||
     (await findEncryptionOpenPgpKey(models, address, nowMs())).found
   )
     return 'has-key';

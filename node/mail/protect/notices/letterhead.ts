@@ -1,6 +1,6 @@
 /** Looks up the letterhead of an email that the gateway writes, and the name of the user it is written for. */
 
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import { type Letterhead, type Notice, toSafeDisplayName } from '#domain/partners/notices/notice-content.ts';
 import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
 import { withScreenLogo } from '#node/partners/page-kit/branding.ts';
@@ -17,7 +17,7 @@ export function findLetterhead(
   const candidates = from.startsWith('MAILER-DAEMON@') ? [to, from] : [from];
   const address = candidates.find((candidate) => users.findDomain(candidate) !== null) ?? from;
   const organisation = users.findOrganisation(address);
-  const domain = domainOf(address);
+  const domain = getDomain(address);
   const texts = notices.findTemplate(address, organisation);
   return buildLetterhead(withScreenLogo(pdf.getTemplate(domain, organisation)), texts, domain, language);
 }

@@ -1,6 +1,6 @@
 /** Composes and queues an email outside the pipeline, with the letterhead of the right mail domain. */
 
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import { parseHeader } from '#domain/formats/mime/header.ts';
 import { buildNotice, reportDomain } from '#domain/mail/notices/notice.ts';
 import { type Letterhead, type Notice, toSafeDisplayName } from '#domain/partners/notices/notice-content.ts';
@@ -13,15 +13,15 @@ import type { ReadModels } from '#projections/read-models.ts';
 import { getAddressLanguage } from '../context/context.ts';
 import { findLetterhead, type LetterheadModels } from './letterhead.ts';
 import { getRecentCorrespondence } from './recent-senders.ts';
-import { createSystemMailWriter, type SystemMail, type WriteSystemMail } from './system-mail.ts';
+import { createSystemMailWriter, type SystemMessage, type WriteSystemMail } from './system-mail.ts';
 
 export interface NoticeRequest
   extends Omit<Notice, 'from'>,
-    Pick<SystemMail, 'id' | 'spoolId' | 'expiresAtMs'> {
+    Pick<SystemMessage, 'id' | 'spoolId' | 'expiresAtMs'> {
   /** The user in whose name it is sent. Defaults to the gateway's own address. */
   readonly from?: string | undefined;
   /** A delivery failure bounces to `from`. By default, there is no bounce. */
-  readonly bounces?: boolean;
+  readonly allowsBounce?: boolean;
   /**
    * How to sign the email for `from`. A delivery method means: as the original message's rule did. If that rule is
    * no longer known, the email is signed only if all rules that use this method sign.
@@ -30,7 +30,7 @@ export interface NoticeRequest
   /** The Message-ID of the message that it refers to. */
   readonly inReplyTo?: string | undefined;
   /** If set, the email gets its own message trace. Sender and recipient default to those of the email. */
-  readonly traced?: Pick<TracedNotice, 'purpose'> & Partial<TracedNotice>;
+  readonly traceFields?: Pick<TracedNotice, 'purpose'> & Partial<TracedNotice>;
   /** Replaces the saved letterhead, to test a draft. */
   readonly letterhead?: Letterhead;
   readonly csv?: { readonly name: string; readonly text: string } | undefined;
@@ -51,13 +51,13 @@ export const sendNotice = (
 export function buildNoticeMessage(
   { models, hostname, nowMs }: NoticePorts,
   request: NoticeRequest,
-): SystemMail {
-  const { id, spoolId, expiresAtMs, to, bounces, signing, inReplyTo } = request;
+): SystemMessage {
+  const { id, spoolId, expiresAtMs, to, allowsBounce, signing, inReplyTo } = request;
   const { users, policy } = models;
   const requestedFrom =
     request.from ?? `MAILER-DAEMON@${reportDomain(to, hostname, users.findOrganisation(to))}`;
   // The user who opened a webmail account may have been erased since.
-  const from = isPseudonym(requestedFrom) ? `postmaster@${domainOf(requestedFrom)}` : requestedFrom;
+  const from = isPseudonym(requestedFrom) ? `postmaster@${getDomain(requestedFrom)}` : requestedFrom;
   const letterhead = request.letterhead ?? findLetterhead(models, { ...request, from });
   const recent = getRecentCorrespondence(from, to);
   const fromName = toSafeDisplayName(request.fromName ?? recent?.fromName ?? users.findEnrolled(from)?.name);
@@ -69,18 +69,18 @@ export function buildNoticeMessage(
   const isInvitation = request.kind === 'webmailInvitation' || request.kind === 'pdfInvitation';
   const isInternal = request.from === undefined && users.findDomain(to) !== null;
   // With the null sender, SPF would check the gateway's host name, and DMARC would fail for a domain without DKIM keys.
-  const postmaster = request.from === undefined ? null : `postmaster@${domainOf(from)}`;
+  const postmaster = request.from === undefined ? null : `postmaster@${getDomain(from)}`;
   return {
     id,
     spoolId,
     to,
     zone: isInternal ? 'inside' : 'outside',
-    ...(bounces ? { kind: 'mail', sender: from } : { kind: 'notice', sender: postmaster }),
+    ...(allowsBounce ? { kind: 'mail', sender: from } : { kind: 'notice', sender: postmaster }),
     ...(expiresAtMs !== undefined && { expiresAtMs }),
     ...(isInvitation && recent?.reportsOn && { reportsOn: recent.reportsOn }),
-    ...(request.traced && { traced: { sender: from, recipient: to, ...request.traced } }),
+    ...(request.traceFields && { traceFields: { sender: from, recipient: to, ...request.traceFields } }),
     ...(sign && { signer: { ...sign, address: from } }),
-    pieces: (messageId) =>
+    buildChunks: (messageId) =>
       buildNotice({
         ...request,
         from,

@@ -12,29 +12,29 @@ import { createQueueWriter, type QueueWriter } from '#node/storage/queue/queue-w
 import { isReport } from '#node/storage/queue/reports-to-sign.ts';
 import { type OpenedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { withSealedFile } from '../context/context.ts';
-import type { FinishSystemMail } from './system-mail.ts';
+import type { SystemMailSigner } from './system-mail.ts';
 
 const POLL_MS = 1000;
 
 interface Ports extends Pick<ProtectContext, 'layout' | 'log'> {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
-  readonly finish: FinishSystemMail;
+  readonly signSystemMail: SystemMailSigner;
 }
 
 /** Call `close` after the job has stopped. */
-export function signReportsJob({ layout, keys, finish, log }: Ports): Job & { close(): unknown } {
+export function signReportsJob({ layout, keys, signSystemMail, log }: Ports): Job & { close(): unknown } {
   mkdirSync(layout.queueReports, { recursive: true, mode: FOLDER_MODE });
   let queue: QueueWriter | null = null; // Created lazily: `send` may still be generating the queue key.
 
   async function sign(path: string): Promise<void> {
     return withSealedFile(path, keys, async (file: OpenedFile<QueueHeader>) => {
-      const { whole, parts } = splitMessage(file.octets.chunks(), layout.scratch);
-      const copy = { header: file.header, pieces: whole.chunks() };
+      const { raw, parts } = splitMessage(file.octets.chunks(), layout.scratch);
+      const copy = { header: file.header, chunks: raw.chunks() };
       const isDeliveryReport = parts !== null && isReport(file.header, parts.header);
       if (!isDeliveryReport)
         log.warn({ queueId: file.header.queueId }, 'not signed: the file is not a delivery report');
       queue ??= createQueueWriter(layout);
-      await queue.write([isDeliveryReport ? await finish(copy) : copy]);
+      await queue.write([isDeliveryReport ? await signSystemMail(copy) : copy]);
     });
   }
 

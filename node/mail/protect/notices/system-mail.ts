@@ -24,7 +24,7 @@ import {
 import type { ReadModels } from '#projections/read-models.ts';
 import { signNotice } from '../pipeline/content/sign-notice.ts';
 
-export interface SystemMail {
+export interface SystemMessage {
   /** Stable across retries. */
   readonly id: string;
   readonly spoolId: string;
@@ -41,20 +41,20 @@ export interface SystemMail {
   /** The user whose S/MIME or OpenPGP key signs it, if they have one. */
   readonly signer?: NoticeSigning & { readonly address: string };
   /** Gives it a trace of its own. `channel` is `sms` for an email to the SMS provider. */
-  readonly traced?: (TracedNotice & { readonly channel?: 'sms' }) | undefined;
-  pieces(messageId: string): Uint8Array[];
+  readonly traceFields?: (TracedNotice & { readonly channel?: 'sms' }) | undefined;
+  buildChunks(messageId: string): Uint8Array[];
 }
 
-export type WriteSystemMail = (systemMail: SystemMail) => Promise<void>;
+export type WriteSystemMail = (systemMail: SystemMessage) => Promise<void>;
 
 /** Adds the signer's signature and the DKIM signature, as the last step before the queue. */
-export type FinishSystemMail = (copy: QueueCopy, signer?: SystemMail['signer']) => Promise<QueueCopy>;
+export type SystemMailSigner = (copy: QueueCopy, signer?: SystemMessage['signer']) => Promise<QueueCopy>;
 
 interface SystemMailPorts {
   readonly hostname: string;
   readonly nowMs: () => number;
   /** Omitted for messages to our own users. */
-  readonly finish?: FinishSystemMail;
+  readonly signSystemMail?: SystemMailSigner;
 }
 
 export function createSystemMailWriter(
@@ -64,22 +64,22 @@ export function createSystemMailWriter(
     const atMs = ports.nowMs();
     const copy = await buildSystemMailCopy(systemMail, ports);
     await writeSystemEntries(ports, [copy]);
-    if (systemMail.traced)
-      traceNotice(ports, copy.header.traceId, { atMs, channel: 'email', ...systemMail.traced });
+    if (systemMail.traceFields)
+      traceNotice(ports, copy.header.traceId, { atMs, channel: 'email', ...systemMail.traceFields });
   };
 }
 
 /** Builds the queue entry for a system message. */
 export async function buildSystemMailCopy(
-  systemMail: SystemMail,
+  systemMail: SystemMessage,
   ports: SystemMailPorts,
 ): Promise<QueueCopy> {
   const digest = hash('sha256', systemMail.id).slice(0, 32);
   const messageId = `<${digest}@${ports.hostname}>`;
-  const { traced } = systemMail;
-  const isTraceable = traced?.message !== undefined && traced.recipient === systemMail.to;
-  const pieces = systemMail.pieces(
-    isTraceable ? traceableMessageId(messageId, traced.purpose, traced.message) : messageId,
+  const { traceFields } = systemMail;
+  const isTraceable = traceFields?.message !== undefined && traceFields.recipient === systemMail.to;
+  const chunks = systemMail.buildChunks(
+    isTraceable ? traceableMessageId(messageId, traceFields.purpose, traceFields.message) : messageId,
   );
   const { spoolId, kind, sender, to, zone } = systemMail;
   const envelope: Envelope = {
@@ -102,13 +102,13 @@ export async function buildSystemMailCopy(
     createdAtMs,
     zone,
     kind,
-    traceId: systemMail.traced ? noticeTraceId(systemMail.id) : spoolId,
+    traceId: systemMail.traceFields ? noticeTraceId(systemMail.id) : spoolId,
     ...(systemMail.isTlsReport && { ignoresTlsDemands: true }),
     ...(systemMail.reportsOn !== undefined && { reportsOn: systemMail.reportsOn }),
     ...(systemMail.expiresAtMs !== undefined && { expiresAtMs: systemMail.expiresAtMs }),
   };
-  const copy = { header, pieces };
-  return (await ports.finish?.(copy, systemMail.signer)) ?? copy;
+  const copy = { header, chunks };
+  return (await ports.signSystemMail?.(copy, systemMail.signer)) ?? copy;
 }
 
 /** The active DKIM keys of our mail domains, and the checks configured for incoming mail. */
@@ -123,7 +123,7 @@ export function buildMailSigning({ dkim, users }: Pick<ReadModels, 'dkim' | 'use
   return { version, checks: dkim.checks, signers: Object.fromEntries(signers) };
 }
 
-function shouldSign(models: ReadModels, signer: NonNullable<SystemMail['signer']>): boolean {
+function shouldSign(models: ReadModels, signer: NonNullable<SystemMessage['signer']>): boolean {
   const { onlyIfTrusted, method, address, signAs = 'author' } = signer;
   return (
     !onlyIfTrusted || (method === 'smime' && listPublicSigners(models, address, Date.now()).includes(signAs))
@@ -134,19 +134,19 @@ function shouldSign(models: ReadModels, signer: NonNullable<SystemMail['signer']
 export function createSystemMailSigner(
   models: ReadModels,
   ports: SigningPorts & { readonly keys: KeysPort },
-): FinishSystemMail {
+): SystemMailSigner {
   return async (copy, signer) => {
     const signed =
       signer &&
       shouldSign(models, signer) &&
       (await signNotice(
-        copy.pieces,
+        copy.chunks,
         signer.method,
         findExistingSigningKeys(models, signer, Date.now()),
         ports.keys,
       ));
     return finishCopy(
-      { ...copy, pieces: signed || copy.pieces, writtenBy: 'gateway' },
+      { ...copy, chunks: signed || copy.chunks, writtenBy: 'gateway' },
       buildMailSigning(models),
       ports,
     );

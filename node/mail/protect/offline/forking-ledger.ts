@@ -149,7 +149,7 @@ export async function createForkingLedger(
       failingSinceMs = null;
       return;
     }
-    const archived = await offline.readAside();
+    const archived = await offline.readArchived();
     const snapshot = await offline.read();
     mayHaveArchived = archived.length > 0;
     if (!mayHaveArchived && !snapshot && !fork) return merged.clear();
@@ -166,7 +166,7 @@ export async function createForkingLedger(
   async function mergeArchived(archived: OfflineJournal, signal: AbortSignal): Promise<void> {
     await mergeChanges(ports, archived, merged, signal);
     await recordMerge(ports, archived);
-    await offline.clearAside(journalId(archived));
+    await offline.deleteArchived(journalId(archived));
     log.info({ changes: archived.changes.length }, MERGED_LOG_MESSAGE);
   }
 
@@ -196,7 +196,7 @@ export async function createForkingLedger(
   /** What is left of the journal is set aside first, so that neither a restart nor the next fork returns to its base. */
   async function endFork(): Promise<void> {
     mayHaveArchived = true;
-    await offline.setAside();
+    await offline.archive();
     await fork?.models.end(() => {
       fork = null;
     });
@@ -234,7 +234,7 @@ export async function createForkingLedger(
         return {
           ...status,
           writable: false,
-          obstacle: 'no-quorum',
+          writeBlocker: 'no-quorum',
           reason: 'changes made offline are being merged',
         };
       },

@@ -5,7 +5,7 @@ import { closePdfMailbox } from '#node/partners/webmail-accounts/mailbox-record.
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
-import { feedModels } from '#node/storage/ledger/models-feed.ts';
+import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { createForkingLedger } from './forking-ledger.ts';
 import { codeMergeRule } from './merge-codes.ts';
@@ -27,7 +27,7 @@ export async function followLog(
 ): Promise<{ ledger: LedgerPort; feed: ModelsFeed; mergeJob: Job }> {
   const { ledger, models } = ports;
   const journal = await ledger.offline.read();
-  const feed = await feedModels(ledger, models, { savesSnapshots: true, until: journal?.base });
+  const feed = await subscribeReadModels(ledger, models, { saveSnapshots: true, until: journal?.base });
   const rules = [
     keyMergeRule(ports),
     partnerKeyMergeRule,

@@ -57,7 +57,7 @@ export interface PdfPasswordPorts
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
   readonly keys: Pick<
     KeysPort,
-    'generatePdfPassword' | 'sealPdfPassword' | 'sealToken' | 'signMessengerOrder'
+    'generatePdfPassword' | 'sealPdfPassword' | 'sealToken' | 'signMessengerRequest'
   >;
   readonly pdfKeys: PdfKeysPort;
   readonly sms: Sms;
@@ -72,7 +72,7 @@ export function createPdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHa
     try {
       const subjectPasswordProblem = await applyCommands(ports, pair, request);
       const lookup = await findPassword(ports, pair, request);
-      if ('deferred' in lookup) return { ...languages, stated: subjectPasswordProblem, ...lookup.deferred };
+      if ('deferred' in lookup) return { ...languages, subjectPasswordProblem, ...lookup.deferred };
       const { models, keys } = ports;
       const template = getDomainTemplate(models, request.sender);
       const portalUrl = getPortalUrl(models, request.sender);
@@ -85,7 +85,7 @@ export function createPdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHa
       return {
         kind: 'ready',
         ...languages,
-        stated: subjectPasswordProblem,
+        subjectPasswordProblem,
         stream,
         version,
         origin,
@@ -102,7 +102,7 @@ export function createPdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHa
       return {
         kind: 'deferred',
         ...languages,
-        stated: null,
+        subjectPasswordProblem: null,
         reason: 'quorum',
         untilMs: 0,
         invitationLink: null,
@@ -233,9 +233,9 @@ async function resolveDelivery(
     sender: request.sender,
     recipient: pair.recipient,
     language: resolvePdfLanguages(ports.models, request.sender, pair, request.language).partnerLanguage,
-    isHandedOver: handedOver,
+    isDelivered: handedOver,
     password: () => ports.pdfKeys.pdfPassword({ stream, version }),
-    handOverFact: { of: 'pdf-pair', pair, command, meta },
+    deliveryFact: { of: 'pdf-pair', pair, command, meta },
   });
   return isSent ? 'sms' : 'sender';
 }
@@ -282,8 +282,8 @@ export async function sendToMessenger(
     return false;
   }
   const command = { type: 'RecordPdfHandOver', password: version, at: meta.atMs } as const;
-  const names = { sender: pair.sender, recipient: pair.recipient };
-  const outcome = await ports.outbox.record({ of: 'pdf-pair', pair: names, command, meta });
+  const addresses = { sender: pair.sender, recipient: pair.recipient };
+  const outcome = await ports.outbox.record({ of: 'pdf-pair', pair: addresses, command, meta });
   if (outcome === 'recorded') await catchUp(ports);
   return true;
 }
@@ -347,6 +347,6 @@ function buildLink(models: ReadModels, pair: PairId, password: number, request: 
 }
 
 const buildReplyLink = async (keys: PdfPasswordPorts['keys'], portalUrl: string, link: Link) => ({
-  address: replyUrl(portalUrl, await sealLink(keys, 'pdf-reply', link)),
+  url: replyUrl(portalUrl, await sealLink(keys, 'pdf-reply', link)),
   untilMs: link.expiresAtMs,
 });

@@ -34,7 +34,7 @@ import { findSenderName } from '../notices/letterhead.ts';
 import { sendNotice } from '../notices/send-notice.ts';
 import {
   createSystemMailWriter,
-  type FinishSystemMail,
+  type SystemMailSigner,
   type WriteSystemMail,
 } from '../notices/system-mail.ts';
 import { buildInvitationUrl, type PdfPasswordPorts, resolvePdfLanguages } from './pdf-passwords.ts';
@@ -43,7 +43,7 @@ export interface MailingPorts
   extends PdfPasswordPorts,
     NoticeTracePorts,
     Pick<ProtectContext, 'layout' | 'systemQueue' | 'hostname' | 'clock' | 'settings'> {
-  readonly finish: FinishSystemMail;
+  readonly signSystemMail: SystemMailSigner;
 }
 
 /** Returns a function that sends everything that is due. */
@@ -110,7 +110,7 @@ async function sendReminder(
       language,
       from: invitedBy,
       to: recipient,
-      bounces: true,
+      allowsBounce: true,
       signing: 'pdf',
       content: pdfInvitationNotice(language, {
         sender: findSenderName(ports.models, invitedBy, recipient),
@@ -133,7 +133,7 @@ async function resendPassword(ports: MailingPorts, pair: PdfPair, write: WriteSy
   const stream = pdfPairStream(sender, recipient);
   const password = await ports.pdfKeys.pdfPassword({ stream, version: current.version });
   const meta = createMeta(ports, 'told again', stream, requested);
-  const command = { type: 'RecordPdfNotice', asked: requested, at: meta.atMs } as const;
+  const command = { type: 'RecordPdfNotice', requestVersion: requested, at: meta.atMs } as const;
   const result = await execute(ports.ledger, pdfPairDecider, stream, command, meta);
   await catchUp(ports);
   if (result.kind === 'refused' || result.events.length === 0) return;
@@ -142,7 +142,7 @@ async function resendPassword(ports: MailingPorts, pair: PdfPair, write: WriteSy
   const { fromName, ...content } = buildSenderNotice({
     language,
     subject: '',
-    writtenAt: formatDay(current.since, language, resolveTimeZone(ports.settings)),
+    sentAt: formatDay(current.since, language, resolveTimeZone(ports.settings)),
     recipients: [{ address: recipient, outcome: { kind: 'pdf', password: notice } }],
     subjectPasswordProblem: null,
   });
@@ -151,7 +151,7 @@ async function resendPassword(ports: MailingPorts, pair: PdfPair, write: WriteSy
     {
       id: `notice ${requested} ${recipient}`,
       spoolId: current.spoolId === '' ? `${ports.node}.0.pdf-notice` : current.spoolId,
-      traced: {
+      traceFields: {
         purpose: 'password',
         sender,
         recipient,

@@ -14,7 +14,7 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { DecryptedMail, ParsedMail, ReceivedMail } from '#domain/mail/stages.ts';
+import type { DecryptedMail, ParsedMail, ReceivedMessage } from '#domain/mail/stages.ts';
 import { NO_PROTECTION, type Verdict } from '#domain/mail/structure/verdict.ts';
 import { type PriorProgress, readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import {
@@ -34,13 +34,13 @@ import { createRuleSetCache } from './classify/rule-set-cache.ts';
 import { ciphertextDigests } from './content/ciphertexts.ts';
 import type { OfferedKey } from './contracts/discovered-keys.ts';
 import type {
-  MakePdf,
   OutgoingQueue,
   PipelinePorts,
   PipelineSettings,
+  RenderPdf,
   SpooledJob,
 } from './contracts/ports.ts';
-import { emptyReport, type MailReport, quarantineReport } from './contracts/report.ts';
+import { emptyReport, type MessageReport, quarantineReport } from './contracts/report.ts';
 import {
   type CallMain,
   findRuleSetRef,
@@ -82,13 +82,13 @@ import { createSpoolKeyCache } from './spool-key-cache.ts';
 const NONE_SENT: ReadonlySet<string> = new Set();
 
 export interface PipelineResult {
-  readonly report: MailReport;
+  readonly report: MessageReport;
   /** The decision records (plan/decide.ts), if they are kept. */
   readonly records: readonly string[];
   /** The outcomes and notices for the holder of the message's copy (handover/sealed-outcome.ts). */
   readonly markers: readonly string[];
   /** Parts were quarantined as on the previous gateway, without checking whether they still have to wait. */
-  readonly hasRestoredHolds?: boolean;
+  readonly hasRestoredQuarantineEntries?: boolean;
   /** The file had only notifications, which belong to the traces of other messages. */
   readonly isSystemMail?: true;
 }
@@ -104,7 +104,7 @@ interface JobContext {
 
 export type Pipeline = (job: SpooledJob) => Promise<PipelineResult>;
 
-export function createPipeline(settings: PipelineSettings, callMain: CallMain, makePdf: MakePdf): Pipeline {
+export function createPipeline(settings: PipelineSettings, callMain: CallMain, makePdf: RenderPdf): Pipeline {
   const keys = createKeysClient(settings.layout);
   const decryptFileKey = createSpoolKeyCache(keys);
   const pdfKeys = createPdfKeysClient(settings.layout);
@@ -159,11 +159,11 @@ function withRequeueTime(header: SpoolHeader): SpoolHeader {
   return wasQuarantined ? { ...header, requeuedAtMs: Date.now() } : header;
 }
 
-const withoutDecision = (report: MailReport): PipelineResult => ({ report, records: [], markers: [] });
+const withoutDecision = (report: MessageReport): PipelineResult => ({ report, records: [], markers: [] });
 
 /** The entries were signed when they were generated. */
 async function queueSystemMail(
-  message: ReceivedMail,
+  message: ReceivedMessage,
   progress: PriorProgress | null,
   queue: QueueWriter,
   { layout }: PipelineSettings,
@@ -201,7 +201,7 @@ const collectOutcomeRecipients = (outcomes: readonly Outcome[]): Set<string> =>
 
 /** Finishes the runs of the previous gateway. Only the recipients without a known outcome are decided here. */
 async function processAdopted(
-  { header, octets }: ReceivedMail,
+  { header, octets }: ReceivedMessage,
   progress: PriorProgress,
   context: JobContext,
 ): Promise<PipelineResult> {
@@ -215,7 +215,7 @@ async function processAdopted(
   const prepared: (() => Promise<PipelineResult>)[] = [];
   for (const outcome of filterUnfinishedOutcomes(outcomes, pending, ports.progressEntries))
     if (parsed.kind === 'continue')
-      prepared.push(await resumeStages({ ...parsed.mail, header }, outcome, context));
+      prepared.push(await resumeStages({ ...parsed.value, header }, outcome, context));
   const decided = collectOutcomeRecipients(outcomes);
   const undecided = withRecipients(remaining, (address) => !decided.has(address));
   const results: PipelineResult[] = [];
@@ -225,11 +225,14 @@ async function processAdopted(
   const bounce = await bounceManually({ header: bounced, octets }, { text: '' }, ports);
   const reports = [...(bounce.reports ?? []), ...(await queueUnsentNotices(header, ports))];
   const result = combineResults([...results, withoutDecision({ ...bounce, reports })]);
-  return { ...result, hasRestoredHolds: result.report.recipients.some(({ end }) => end === 'hold') };
+  return {
+    ...result,
+    hasRestoredQuarantineEntries: result.report.recipients.some(({ end }) => end === 'hold'),
+  };
 }
 
 /** Separates the decrypt address from the other recipients, who get the message as usual. */
-async function processMessage(received: ReceivedMail, context: JobContext): Promise<PipelineResult> {
+async function processMessage(received: ReceivedMessage, context: JobContext): Promise<PipelineResult> {
   const { header } = received;
   const { job, ports, requestFacts } = context;
   if (header.sendBack) return withoutDecision(await bounceManually(received, header.sendBack, ports));
@@ -245,7 +248,7 @@ async function processMessage(received: ReceivedMail, context: JobContext): Prom
   });
   // Either part may have to wait, so neither is queued until both are ready.
   const enqueueReply = await prepareDecryptReply(
-    { ...parsed.mail, header: withEnvelopeRecipients(requested) },
+    { ...parsed.value, header: withEnvelopeRecipients(requested) },
     requestFacts,
     ports,
   );
@@ -256,7 +259,7 @@ async function processMessage(received: ReceivedMail, context: JobContext): Prom
   return combineResults([...rest, withoutDecision(await enqueueReply(job.isRetry ?? false))]);
 }
 
-async function runStages(received: ReceivedMail, context: JobContext): Promise<PipelineResult> {
+async function runStages(received: ReceivedMessage, context: JobContext): Promise<PipelineResult> {
   const { job, ports, requestFacts, authentication } = context;
   const isRetry = job.isRetry ?? false;
   const timer = new StageTimer();
@@ -266,7 +269,7 @@ async function runStages(received: ReceivedMail, context: JobContext): Promise<P
   if (parsed.kind === 'failed')
     return quarantineUnparsed(received, `${parsed.name}: ${parsed.detail}`, ports, timer);
 
-  const policyContext = await classifyWithKeys(parsed.mail, requestFacts, ports);
+  const policyContext = await classifyWithKeys(parsed.value, requestFacts, ports);
   const { facts, policy } = policyContext;
   const passedThrough =
     received.header.session.cloud && (await passUnchanged(policyContext.mail, policyContext, ports));
@@ -279,8 +282,8 @@ async function runStages(received: ReceivedMail, context: JobContext): Promise<P
   const firstUse = await offerForFirstUse(decrypted, offeredKeys, ports.callMain, authentication);
   timer.mark('open');
 
-  const getRuleSet = (recipient: string) => policyContext.getPolicy(recipient).book;
-  const firstDecisions = await findFirstDecisions(parsed.mail, decrypted, context);
+  const getRuleSet = (recipient: string) => policyContext.getPolicy(recipient).ruleSet;
+  const firstDecisions = await findFirstDecisions(parsed.value, decrypted, context);
   const searched = await withContentFindings(
     withFirstDecisions(decrypted, firstDecisions),
     getRuleSet,
@@ -379,7 +382,7 @@ function buildReport(
   { mail, ruleSetRef, positions }: Run,
   queued: EnqueueResult,
   { stages }: StageTimer,
-): MailReport {
+): MessageReport {
   const versions = mail.facts.zone === 'outside' ? [...new Set(mail.versions.values())] : [];
   const ciphertexts = ciphertextDigests(
     versions.filter(({ verdict }) => verdict.encryption === 'not-opened'),
@@ -392,7 +395,7 @@ function buildReport(
     ...positions,
     verdict: worstVerdict(mail),
     ...(ciphertexts.length > 0 && { ciphertexts }),
-    ...(mail.checked && { checks: mail.checked.words }),
+    ...(mail.authResults && { checks: mail.authResults.words }),
     ...detectBouncedNotice(mail),
     recipients: queued.recipients.map((recipient) => ({
       ...recipient,
@@ -405,7 +408,7 @@ function buildReport(
 
 /** A message whose structure cannot be parsed is never relayed unexamined: an administrator decides. */
 async function quarantineUnparsed(
-  { header, octets }: ReceivedMail,
+  { header, octets }: ReceivedMessage,
   reason: string,
   ports: PipelinePorts,
   timer: StageTimer,

@@ -49,12 +49,12 @@ import {
   continueSession,
   endSession,
   getMessageKey,
+  getSessionId,
   loadValidSession,
   newSession,
   type PortalSession,
   replyRecipients,
   sealSession,
-  sessionName,
 } from './portal-session.ts';
 import { checkCode, findCodeAccount, type SecondFactorDeps, sendCode } from './second-factor.ts';
 import {
@@ -131,7 +131,7 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
     const isNumeric =
       passwords.length > 0 && (await Promise.all(passwords.map(isNumericPassword))).every(Boolean);
     const username = pdfUsername(link.sender, link.recipient);
-    const codes = allowedCodeMethods(models, link);
+    const codeMethods = allowedCodeMethods(models, link);
     return {
       kind,
       branding,
@@ -139,7 +139,7 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
       sender: link.writer,
       username,
       isNumeric,
-      codes,
+      codeMethods,
       charactersMin,
       chosenAtMs,
     };
@@ -184,9 +184,9 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
         const result = await logIn({ ledger, keys }, pair, credentials, meta, !needsCode);
         if (result.kind === 'unavailable') return result;
         if (result.kind === 'locked') return lockedResult(result.untilMs);
-        await recordIpAttempt(ledger, address, result.kind === 'authenticated' ? 'right' : 'wrong', meta);
+        await recordIpAttempt(ledger, address, result.kind === 'authenticated' ? 'correct' : 'wrong', meta);
         if (result.kind === 'wrong') return { kind: 'wrong' };
-        const portalSession = newSession(link, token, result.password, nowMs());
+        const portalSession = newSession(link, token, result.passwordVersion, nowMs());
         if (needsCode)
           return { kind: 'code', pending: await sendCode(deps, portalSession, getLanguage(portalSession)) };
         return signedInResult(portalSession);
@@ -218,7 +218,7 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
         const link = await openValidLink(token);
         if (!link || !allowedCodeMethods(models, link).includes(method)) return { kind: 'unknown' };
         const kind = await verifySignInCode(deps, link, method, code);
-        return kind === 'right'
+        return kind === 'correct'
           ? signedInResult({ ...newSession(link, token, 0, nowMs()), method })
           : { kind };
       }),
@@ -239,7 +239,7 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
         const result = await checkCode(deps, pending, code, meta);
         if (result.kind === 'locked') return lockedResult(result.untilMs);
         if (result.kind === 'expired') return { kind: 'expired' };
-        await recordIpAttempt(ledger, address, result.kind === 'authenticated' ? 'right' : 'wrong', meta);
+        await recordIpAttempt(ledger, address, result.kind === 'authenticated' ? 'correct' : 'wrong', meta);
         if (result.kind === 'wrong') return { kind: 'wrong' };
         return signedInResult(result.session);
       }),
@@ -265,7 +265,7 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
             ...(repliedToAll !== undefined && { repliedToAll }),
           }),
           messageKey: getMessageKey(portalSession),
-          name: sessionName(portalSession),
+          name: getSessionId(portalSession),
           formToken,
           recipient,
           recipientName: portalSession.reply?.name ?? '',
@@ -319,7 +319,7 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
       await execute(ledger, pdfPairDecider, stream, command, meta).catch(ignoreUnavailable);
     },
 
-    async earlier({ session: token }) {
+    async listReplies({ session: token }) {
       const portalSession = await loadSession(token);
       if (!portalSession || portalSession.method) return [];
       const stored = await ledger.readStream(pdfRepliesStream(portalSession.writer, portalSession.recipient));

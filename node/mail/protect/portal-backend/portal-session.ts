@@ -33,7 +33,7 @@ export interface SessionDeps {
   readonly nowMs: () => number;
 }
 
-const signOutRequestId = (session: PortalSession): string => `portal sign-out|${sessionName(session)}`;
+const signOutRequestId = (session: PortalSession): string => `portal sign-out|${getSessionId(session)}`;
 
 /** Returns null if the session has ended. */
 export async function loadValidSession(deps: SessionDeps, token: string): Promise<PortalSession | null> {
@@ -45,10 +45,10 @@ export async function loadValidSession(deps: SessionDeps, token: string): Promis
     readPair(deps.ledger, { sender: pairSender, recipient }),
     deps.ledger.readStream(pdfSessionStream(pairSender, recipient)),
   ]);
-  const name = sessionName(session);
+  const name = getSessionId(session);
   if (foldStream(pdfSessionsDecider, signOuts).some((signOut) => signOut.session === name)) return null;
   if (session.method) return pair.passwords.length > 0 ? session : null; // An erased recipient has no passwords.
-  const signIn = { password, writtenAt: sentAtMs, openedAt: openedAtMs };
+  const signIn = { password, sentAt: sentAtMs, openedAt: openedAtMs };
   return isSessionValid(pair, signIn, nowMs) ? session : null;
 }
 
@@ -59,7 +59,7 @@ export async function endSession(deps: SessionDeps, token: string): Promise<void
   const { pairSender, recipient } = session;
   const at = deps.nowMs();
   const expiresAt = absoluteExpiryMs(session);
-  const command = { type: 'EndPdfSession', session: sessionName(session), expiresAt, at } as const;
+  const command = { type: 'EndPdfSession', session: getSessionId(session), expiresAt, at } as const;
   const requestId = signOutRequestId(session);
   const meta = { requestId, actor: `partner/${recipient}`, reason: 'signed out', atMs: at };
   const pair = { sender: pairSender, recipient };
@@ -104,7 +104,7 @@ export const getMessageKey = ({ formToken }: PortalSession): string =>
   sha256Base64Url(`letter|${formToken}`).slice(0, 16);
 
 /** Stable across cookie renewals. */
-export const sessionName = ({ name, formToken, openedAtMs }: PortalSession): string =>
+export const getSessionId = ({ name, formToken, openedAtMs }: PortalSession): string =>
   name ?? sha256Base64Url(`session|${formToken}|${openedAtMs}`).slice(0, 22);
 
 /** The absolute expiry time. */
@@ -143,7 +143,7 @@ export async function continueSession(
     : replyPasswords(pair, link.sentAtMs).some(({ version }) => version === password);
   if (!grantsAccess) return null;
   const session = newSession(link, token, password, deps.nowMs());
-  return { ...session, openedAtMs, name: sessionName(existingSession), ...(method && { method }) };
+  return { ...session, openedAtMs, name: getSessionId(existingSession), ...(method && { method }) };
 }
 
 export function replyRecipients({ writer, reply }: PortalSession): { to: string[]; cc: string[] } {

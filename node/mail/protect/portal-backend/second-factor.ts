@@ -69,7 +69,7 @@ export async function sendCode(
     to: recipient,
     signing: 'pdf',
     from: writer, // The only address here that the recipient knows.
-    traced: { purpose: 'code' },
+    traceFields: { purpose: 'code' },
     content: codeNotice(language, { site: 'portal', code, minutes: CODE_VALID_MINUTES }),
   });
   const pending = {

@@ -56,8 +56,8 @@ export async function sendSignInCode(
       language,
     );
     const text = noticeTexts(language)('code.reply.sms', { ...codeDetails, organisation });
-    const traced = { purpose: 'code', sender: writer, recipient } as const;
-    const result = await deps.sms.sendSms({ to: channel.to, text, traced });
+    const traceFields = { purpose: 'code', sender: writer, recipient } as const;
+    const result = await deps.sms.sendSms({ to: channel.to, text, traceFields });
     return { kind: mayHaveBeenSent(result) ? 'sent' : 'unavailable' };
   }
   const nowMs = deps.nowMs();
@@ -71,7 +71,7 @@ export async function sendSignInCode(
     toName: link.details?.name,
     signing: 'pdf',
     expiresAtMs: nowMs + CODE_VALID_MINUTES * MINUTE_MS,
-    traced: { purpose: 'code' },
+    traceFields: { purpose: 'code' },
     content: codeNotice(language, { site: 'reply', ...codeDetails }),
   });
   return { kind: 'sent' };

@@ -4,11 +4,11 @@ import { mkdirSync } from 'node:fs';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { BrowserOrigin } from '#domain/mail/structure/verdict.ts';
-import type { SecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
+import type { SpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import type { SpoolingHook } from '#node/storage/spool/incoming-mail.ts';
+import type { SpoolingHook } from '#node/storage/spool/incoming-spool-file.ts';
 import { readPublishedHead } from '#node/storage/spool/published-head.ts';
 import { waitForSpoolPublicKey } from '#node/storage/spool/spool-public-key.ts';
 import { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
@@ -24,7 +24,7 @@ export interface PartnerMail {
 }
 
 /** A message that a webmail server has collected, once its author and recipients have been checked. */
-export interface BrowserMail extends Pick<PartnerMail, 'octets' | 'messageId'> {
+export interface BrowserMessage extends Pick<PartnerMail, 'octets' | 'messageId'> {
   readonly id: string;
   /** The listener name, as rules and the trace see it. */
   readonly listener: BrowserOrigin['place'];
@@ -34,8 +34,8 @@ export interface BrowserMail extends Pick<PartnerMail, 'octets' | 'messageId'> {
 }
 
 /** Stable across resubmissions. */
-export const partnerSpoolId = (secondCopy: Pick<SecondCopy, 'idPrefix'>, id: string): string =>
-  `${secondCopy.idPrefix().node}.1.${id}`;
+export const partnerSpoolId = (replicator: Pick<SpoolReplicator, 'idPrefix'>, id: string): string =>
+  `${replicator.idPrefix().node}.1.${id}`;
 
 interface SpoolOptions {
   /** A folder that no other writer uses. */
@@ -82,7 +82,7 @@ export async function spoolPartnerMail(
     `Received: from ${from} by ${hostname} with HTTPS id ${header.spoolId};\r\n\t${date}\r\n` +
       `Message-ID: ${messageId}\r\n`,
   );
-  const spoolFile = spool.incoming(header.spoolId, HEADER_BYTES_MAX);
+  const spoolFile = spool.createFile(header.spoolId, HEADER_BYTES_MAX);
   await spoolFile.push(received);
   for (const chunk of octets.chunks()) await spoolFile.push(chunk);
   const sizeBytes = octets.sizeBytes + received.length;

@@ -2,9 +2,9 @@
 
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
-import { createSecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
+import { createSpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
-import { createSystemMailWriter, type FinishSystemMail } from '#node/mail/protect/notices/system-mail.ts';
+import { createSystemMailWriter, type SystemMailSigner } from '#node/mail/protect/notices/system-mail.ts';
 import { type PortalBackend, SESSIONS_MAX } from '#node/partners/portal/backend/port.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
 import { type RequestSchemas, validatedCalls } from '#node/platform/ipc/validated-calls.ts';
@@ -32,7 +32,7 @@ const REQUESTS: RequestSchemas<PortalBackend> = {
   view: z.strictObject({ session: token, repliedToAll: z.boolean().optional() }),
   changePassword: z.strictObject({ session: token, password }),
   setLanguage: z.strictObject({ session: token, language: z.enum(LANGUAGES) }),
-  earlier: z.strictObject({ session: token }),
+  listReplies: z.strictObject({ session: token }),
   signOut: z.strictObject({ session: token }),
   submit: z.strictObject({
     session: token,
@@ -46,7 +46,7 @@ const REQUESTS: RequestSchemas<PortalBackend> = {
 };
 
 interface Deps extends ProtectContext, Pick<BackendDeps, 'ledger' | 'keys' | 'pdfKeys' | 'sms' | 'outbox'> {
-  readonly finish: FinishSystemMail;
+  readonly signSystemMail: SystemMailSigner;
 }
 
 export async function startPortalBackend(deps: Deps): Promise<RunningProcess> {
@@ -56,12 +56,12 @@ export async function startPortalBackend(deps: Deps): Promise<RunningProcess> {
     spare: layout.portalSpare,
     contentLabel: 'portal replies',
   });
-  const secondCopy = createSecondCopy(layout, node, log);
-  const submit = createReplySubmitter({ ...deps, spool, folder: layout.portalReady, secondCopy });
+  const replicator = createSpoolReplicator(layout, node, log);
+  const submit = createReplySubmitter({ ...deps, spool, folder: layout.portalReady, replicator });
   const backend = createPortalBackend({ ...deps, submit, write: createSystemMailWriter(deps) });
   const server = await startIpcServer<PortalBackend>(layout.portalSocket, {
     calls: validatedCalls<PortalBackend>(REQUESTS, backend),
-    onFault: (error, method) =>
+    onError: (error, method) =>
       log.error(
         { method, fault: (error as Error).name, at: stackFrames(error) },
         'portal back end call failed',
@@ -71,7 +71,7 @@ export async function startPortalBackend(deps: Deps): Promise<RunningProcess> {
     async stop() {
       await server.close();
       await spool.close();
-      secondCopy.close();
+      replicator.close();
     },
   };
 }

@@ -16,7 +16,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { LimitReached } from '#domain/partners/contact/sending-limits.ts';
 import { pdfRepliesDecider, pdfRepliesStream } from '#domain/partners/pdf/pdf-replies.ts';
-import type { SecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
+import type { SpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
 import { withSealedFile } from '#node/mail/protect/context/context.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { createMessageQuota } from '#node/partners/limits/usage-log.ts';
@@ -40,7 +40,7 @@ export interface SubmitDeps {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly layout: Pick<Layout, 'publishedHead'>;
   readonly spool: SpoolWriter;
-  readonly secondCopy: Pick<SecondCopy, 'spoolingHook' | 'idPrefix'>;
+  readonly replicator: Pick<SpoolReplicator, 'spoolingHook' | 'idPrefix'>;
   /** Where the portal puts its uploads. */
   readonly folder: string;
   readonly hostname: string;
@@ -97,8 +97,8 @@ async function spoolReplyAndCopy(
 ): Promise<{ spoolId: string; sizeBytes: number }> {
   return withSealedFile(path, deps.keys, async (upload: OpenedFile<SpoolHeader>) => {
     const atMs = deps.nowMs();
-    const spoolId = partnerSpoolId(deps.secondCopy, submission);
-    const copyId = partnerSpoolId(deps.secondCopy, copySubmissionId(submission));
+    const spoolId = partnerSpoolId(deps.replicator, submission);
+    const copyId = partnerSpoolId(deps.replicator, copySubmissionId(submission));
     const spoolSession = buildSpoolSession(session, spoolId, upload.header, atMs);
     const { sizeBytes } = upload.octets;
     const messageId = `<${submission}@${deps.hostname}>`;
@@ -113,9 +113,9 @@ async function spoolReplyAndCopy(
     const portalCopy = { sender: session.pairSender, recipient: session.recipient, writer: session.writer };
     const replyHeader = { ...common, spoolId, envelope: replyEnvelope, sizeBytes };
     const message = { octets, messageId, from: 'portal' };
-    await spoolPartnerMail(deps, { ...message, header: replyHeader }, deps.secondCopy.spoolingHook(spoolId));
+    await spoolPartnerMail(deps, { ...message, header: replyHeader }, deps.replicator.spoolingHook(spoolId));
     const copyHeader = { ...common, spoolId: copyId, envelope: copyEnvelope, sizeBytes, portalCopy };
-    const spoolingHook = deps.secondCopy.spoolingHook(copyId);
+    const spoolingHook = deps.replicator.spoolingHook(copyId);
     // The reply has been accepted, so a failure to replicate the copy must not fail the request.
     const bestEffortHook =
       spoolingHook && ((...args: Parameters<typeof spoolingHook>) => spoolingHook(...args).catch(() => {}));

@@ -6,7 +6,7 @@
 
 import { previewSetting } from '#domain/admin/settings/log-settings.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import { type MessageAction, mailStream, messageActionsDecider } from '#domain/mail/message-actions.ts';
+import { type MessageAction, messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
 import { eventId, loadSetting } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
@@ -37,7 +37,7 @@ export function createPreviewGate(ledger: Pick<LedgerPort, 'readStream'>, nowMs:
   return async ({ holdId, requestId }) => {
     if (!(await loadSetting(ledger, previewSetting))) throw notAllowed('previews are turned off');
     const id = eventId(requestId, 0);
-    const events = await ledger.readStream(mailStream(extractSpoolId(holdId) ?? holdId));
+    const events = await ledger.readStream(messageStream(extractSpoolId(holdId) ?? holdId));
     const stored = events.find((event) => event.id === id && event.kind === 'HeldMailPreviewed');
     const action = stored?.reason.trim() ? decodeEvent<MessageAction>(messageActionsDecider, stored) : null;
     if (!action || action.part !== holdId || !isRecent(action.at) || !isUnused(id, action.at))

@@ -21,7 +21,7 @@ export function createSystemQueueClient(
 ): Pick<QueueWriter, 'write'> {
   return {
     async write(copies) {
-      const entries = copies.map(({ header, pieces }) => ({ header, pieces: [Buffer.concat([...pieces])] }));
+      const entries = copies.map(({ header, chunks }) => ({ header, chunks: [Buffer.concat([...chunks])] }));
       if (existsSync(layout.spoolPolicy)) {
         const queueing = protect.queueSystemMail({ entries }).then(
           () => true,

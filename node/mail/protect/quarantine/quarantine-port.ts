@@ -1,20 +1,20 @@
 /** The calls that `web` makes to `protect` about quarantined, spooled and archived messages. */
-import type { MailOutline } from '#domain/mail/quarantine/mail-outline.ts';
+import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts';
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { Methods } from '#node/platform/ipc/port.ts';
-import type { ArchiveCalls } from '../archive/archive-calls.ts';
+import type { ArchiveClient } from '../archive/archive-calls.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';
 import type { PreviewRequest } from './preview-gate.ts';
 
-export interface QuarantinePort extends SpoolCalls, ArchiveCalls {
-  outline(request: { holdId: string }): Promise<MailOutline>;
+export interface QuarantinePort extends SpoolCalls, ArchiveClient {
+  outline(request: { holdId: string }): Promise<MessageOutline>;
   preview(request: PreviewRequest): Promise<MessagePreview>;
 }
 
 export const QUARANTINE_METHODS: Methods<QuarantinePort> = {
   outline: true,
   preview: true,
-  waits: true,
+  listDeferred: true,
   envelopes: true,
   retry: true,
   withdraw: true,

@@ -1,5 +1,5 @@
 /**
- * Serves the outline (domain/mail/quarantine/mail-outline.ts) and the preview of a quarantined message to the admin API. Messages are parsed
+ * Serves the outline (domain/mail/quarantine/message-outline.ts) and the preview of a quarantined message to the admin API. Messages are parsed
  * one at a time in a dedicated worker, because they may have been quarantined for crashing workers. Content leaves this process
  * only through preview-gate.ts. The same socket serves the calls in spool-commands.ts and archive-calls.ts.
  *
@@ -9,13 +9,13 @@
 
 import { existsSync } from 'node:fs';
 import { Lock } from '#domain/kernel/lock.ts';
-import type { MailOutline } from '#domain/mail/quarantine/mail-outline.ts';
+import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts';
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { isHoldId, quarantineFilePath } from '#node/storage/spool/quarantine-folder.ts';
-import type { ArchiveCalls } from '../archive/archive-calls.ts';
+import { isQuarantineId, quarantineFilePath } from '#node/storage/spool/quarantine-folder.ts';
+import type { ArchiveClient } from '../archive/archive-calls.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';
 import type { JobResult, WorkerPool } from '../workers/worker-pool.ts';
 import type { PreviewGate } from './preview-gate.ts';
@@ -30,15 +30,15 @@ export interface OutlineJob {
 
 export function serveQuarantine(
   layout: Layout,
-  pool: WorkerPool<OutlineJob, MailOutline> & WorkerPool<PreviewJob, MessagePreview>,
+  pool: WorkerPool<OutlineJob, MessageOutline> & WorkerPool<PreviewJob, MessagePreview>,
   authorizePreview: PreviewGate,
-  otherCalls: SpoolCalls & ArchiveCalls,
+  otherCalls: SpoolCalls & ArchiveClient,
   log: Log,
 ): Promise<IpcServer> {
   const lock = new Lock();
 
   function requireQuarantineFile(holdId: string): string {
-    const path = isHoldId(holdId) ? quarantineFilePath(layout, holdId) : '';
+    const path = isQuarantineId(holdId) ? quarantineFilePath(layout, holdId) : '';
     if (!existsSync(path)) throw Object.assign(new Error('not held'), { code: 'unknown' });
     return path;
   }
@@ -47,7 +47,7 @@ export function serveQuarantine(
     const result = await lock.run(start);
     if (result.kind === 'done') return result.report;
     throw Object.assign(new Error(result.reason), {
-      code: result.kind === 'later' && !result.isUncertain ? 'unavailable' : 'unreadable',
+      code: result.kind === 'deferred' && !result.isUncertain ? 'unavailable' : 'unreadable',
     });
   }
 
@@ -64,6 +64,6 @@ export function serveQuarantine(
         return run(() => pool.run({ preview: path }, 'dedicated'));
       },
     },
-    onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
+    onError: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
   });
 }

@@ -13,7 +13,7 @@ import { findProtectedParts } from '../pipeline/content/protected-part.ts';
 import { unpackForPdf, unwrapWinmail } from '../pipeline/content/winmail.ts';
 import type { DecryptKeys, PolicySnapshot, RequestFacts } from '../pipeline/contracts/requests.ts';
 import type { UnwrapPorts } from '../pipeline/decrypt/layer.ts';
-import { decryptOldMessage, hasPlaintext } from '../pipeline/later/decrypt-old-message.ts';
+import { decryptStoredMessage, hasPlaintext } from '../pipeline/later/decrypt-stored-message.ts';
 import { subjectCommands } from '../pipeline/rewrite/rewrite.ts';
 import { previewContent, previewSource } from './preview-content.ts';
 
@@ -64,7 +64,7 @@ async function unwrapForPreview(
       recipient: address,
       ...(!isIncoming && { resolveKeys: async () => NO_KEYS }),
     };
-    const { version, outcome } = await decryptOldMessage(message, requestFacts, ports);
+    const { version, outcome } = await decryptStoredMessage(message, requestFacts, ports);
     plain = version;
     if (outcome !== 'no-key') return { plain, isDecrypted: hasPlaintext(outcome) };
   }

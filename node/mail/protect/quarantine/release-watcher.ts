@@ -16,7 +16,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import {
-  BEING_RETURNED,
+  BOUNCE_PENDING_REASON,
   cancelRelease,
   findQuarantineEntry,
   listQuarantineEntries,
@@ -83,7 +83,7 @@ async function tryApplyRequest(
   holdId: string,
 ): Promise<boolean> {
   const request = readReleaseRequest(layout, holdId);
-  const isBeingBounced = findQuarantineEntry(layout, holdId)?.metadata?.reason === BEING_RETURNED;
+  const isBeingBounced = findQuarantineEntry(layout, holdId)?.metadata?.reason === BOUNCE_PENDING_REASON;
   if (request.pastRule === null && !request.sendBack && !isBeingBounced) return true;
   try {
     await applyRequest(holdId, request);
@@ -172,9 +172,9 @@ export async function applyReleaseRequest(
   request: ReleaseRequest,
 ): Promise<void> {
   return withSealedFile(quarantineFilePath(layout, holdId), keys, async (file: OpenedFile<SpoolHeader>) => {
-    const { header, holdReason } = applyRequestToHeader(file.header, request);
+    const { header, quarantineReason } = applyRequestToHeader(file.header, request);
     // The same message and recipients give the same hold id, so this overwrites the hold.
-    await writeToQuarantine(layout, header, file.octets, header.envelope.recipients, holdReason);
+    await writeToQuarantine(layout, header, file.octets, header.envelope.recipients, quarantineReason);
   });
 }
 
@@ -182,12 +182,15 @@ export async function applyReleaseRequest(
 function applyRequestToHeader(
   { sendBack: _, ...header }: SpoolHeader,
   { pastRule, sendBack }: ReleaseRequest,
-): { header: SpoolHeader; holdReason: QuarantineReason } {
+): { header: SpoolHeader; quarantineReason: QuarantineReason } {
   if (sendBack)
-    return { header: { ...header, sendBack }, holdReason: { reason: BEING_RETURNED, waitsFor: [] } };
-  if (pastRule === null) return { header, holdReason: { reason: 'being released', waitsFor: [] } };
+    return {
+      header: { ...header, sendBack },
+      quarantineReason: { reason: BOUNCE_PENDING_REASON, waitsFor: [] },
+    };
+  if (pastRule === null) return { header, quarantineReason: { reason: 'being released', waitsFor: [] } };
   const pastRules = [...new Set([...(header.pastRules ?? []), pastRule])];
   const reason = `released, skipping the rule: ${pastRule}`;
-  const holdReason = { reason, waitsFor: [], rule: pastRule };
-  return { header: { ...header, pastRules, releasedAtMs: Date.now() }, holdReason };
+  const quarantineReason = { reason, waitsFor: [], rule: pastRule };
+  return { header: { ...header, pastRules, releasedAtMs: Date.now() }, quarantineReason };
 }

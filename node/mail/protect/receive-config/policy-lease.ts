@@ -22,7 +22,7 @@ const LEASE_MS = 5000; // Several polls, and about as long as a restart.
 
 /** Returns a function that stops renewing the lease, after which no recipient is permanently rejected. */
 export async function servePolicyLease(
-  { receivePolicyUntil: path, policyUntilSocket }: Pick<Layout, 'receivePolicyUntil' | 'policyUntilSocket'>,
+  { policyLeaseFile: path, policyLeaseSocket }: Pick<Layout, 'policyLeaseFile' | 'policyLeaseSocket'>,
   models: Pick<ReadModels, 'position'>,
   getLogStatus: () => Promise<LogStatus>,
   refreshPolicy: () => Promise<void>,
@@ -44,13 +44,13 @@ export async function servePolicyLease(
     { name: 'renew recipient policy lease', intervalMs: POLL_MS, run, runAtStart: true, detached: true },
   ]);
   const respond = (): Promise<string> => refreshPolicy().then(() => String(untilMs));
-  const socket = await serveValue(policyUntilSocket, respond, onError);
+  const socket = await serveValue(policyLeaseSocket, respond, onError);
   return async () => {
     await Promise.all([jobs.stop(), socket.close()]);
   };
 }
 
-function isUpToDate({ obstacle, quorumHead }: LogStatus, position: bigint): boolean {
-  const isPartitioned = obstacle === 'no-quorum' || obstacle === 'fenced';
+function isUpToDate({ writeBlocker, quorumHead }: LogStatus, position: bigint): boolean {
+  const isPartitioned = writeBlocker === 'no-quorum' || writeBlocker === 'fenced';
   return !isPartitioned && quorumHead !== null && position >= quorumHead;
 }

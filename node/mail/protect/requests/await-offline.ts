@@ -22,12 +22,12 @@ export function retryUntilOffline<Request, Response extends PdfPasswordResponse 
     let response = await handle(request);
     const deadlineMs = performance.now() + WAIT_MS_MAX;
     while (response.kind === 'deferred' && response.reason === 'quorum' && performance.now() < deadlineMs) {
-      const [{ obstacle }, { active, untilMs }] = await Promise.all([
+      const [{ writeBlocker }, { active, untilMs }] = await Promise.all([
         ledger.status(),
         ledger.offline.status(),
       ]);
       if (active) return handle(request);
-      if ((untilMs ?? 0) <= nowMs() || (obstacle !== null && obstacle !== 'no-quorum')) break;
+      if ((untilMs ?? 0) <= nowMs() || (writeBlocker !== null && writeBlocker !== 'no-quorum')) break;
       await sleep(RETRY_MS);
       response = await handle(request);
     }

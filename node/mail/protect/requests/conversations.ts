@@ -6,9 +6,14 @@
 import { join } from 'node:path';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { parseConversationReference } from '#domain/mail/conversation-reference.ts';
-import { BARE_FORWARD_KEY, presumedKey, TAG_KEY, UNREADABLE_MESSAGE_KEY } from '#domain/mail/thread-keys.ts';
+import {
+  BARE_FORWARD_KEY,
+  TAG_KEY,
+  toFallbackKey,
+  UNREADABLE_MESSAGE_KEY,
+} from '#domain/mail/thread-keys.ts';
 import { flattenConditions } from '#domain/policy/conditions/condition.ts';
-import { MARK, type Marks } from '#domain/policy/planning/conversation-marks.ts';
+import { CONVERSATION_MARK, type ConversationFlags } from '#domain/policy/planning/conversation-marks.ts';
 import { createRetentionClock } from '#node/platform/clock/retention-clock.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
@@ -43,13 +48,13 @@ export async function awaitOriginals(
  * During a partition, a forward without references counts as protected: another gateway may have decrypted
  * its original.
  */
-export function presumeMarksIfPartitioned(
+export function getFallbackMarksIfPartitioned(
   { replyOrder }: ConversationPorts,
   { zone, thread }: FactsRequest,
-): Marks {
+): ConversationFlags {
   const isUncertain =
     zone === 'inside' && replyOrder?.isPartitioned && thread?.referenced.includes(BARE_FORWARD_KEY);
-  return isUncertain ? MARK.encrypted : 0;
+  return isUncertain ? CONVERSATION_MARK.encrypted : 0;
 }
 
 /**
@@ -102,10 +107,10 @@ export async function findConversation(
   ports: ConversationPorts,
   referenced: readonly string[],
   organisation: string,
-): Promise<Marks> {
+): Promise<ConversationFlags> {
   if (referenced.length === 0) return 0;
   const ids = referenced.filter((key) => key.startsWith('<'));
-  const keys = ids.length === 1 ? [...referenced, ...ids.map(presumedKey)] : referenced;
+  const keys = ids.length === 1 ? [...referenced, ...ids.map(toFallbackKey)] : referenced;
   const stored = await ports.conversations.find(keys);
   const marks = keys.reduce(
     (combined, key, index) => combined | (stored[index] || inferMarksFromId(ports, key)),
@@ -119,17 +124,17 @@ function inferMarksFromTag(
   { models }: ConversationPorts,
   referenced: readonly string[],
   organisation: string,
-): Marks {
+): ConversationFlags {
   if (!referenced.includes(TAG_KEY)) return 0;
   const { conversationExceptions = [] } = models.policy.getEffective(organisation)?.book ?? {};
   const referencesOriginal = referenced.some((key) => /^(?:<|index:)/.test(key));
-  return conversationExceptions.length > 0 && referencesOriginal ? 0 : MARK.encrypted;
+  return conversationExceptions.length > 0 && referencesOriginal ? 0 : CONVERSATION_MARK.encrypted;
 }
 
 /** Recognises our own Message-IDs without a record, which may have expired, predate the upgrade or be on another gateway. */
-function inferMarksFromId({ models, settings }: ConversationPorts, key: string): Marks {
-  if (key === UNREADABLE_MESSAGE_KEY) return MARK.encrypted;
-  if (models.contact.wasEverEnabled && VISITOR_ID.test(key)) return MARK.visitor;
+function inferMarksFromId({ models, settings }: ConversationPorts, key: string): ConversationFlags {
+  if (key === UNREADABLE_MESSAGE_KEY) return CONVERSATION_MARK.encrypted;
+  if (models.contact.wasEverEnabled && VISITOR_ID.test(key)) return CONVERSATION_MARK.visitor;
   const reference = parseConversationReference(key);
   if (reference && models.users.findDomain(`postmaster@${reference.domain}`) !== null) return reference.marks;
   const domain = PORTAL_ID.exec(key)?.[1];
@@ -137,7 +142,7 @@ function inferMarksFromId({ models, settings }: ConversationPorts, key: string):
   const isWebmail = models.webmail.hasServers() && models.users.findDomain(`postmaster@${domain}`) !== null;
   // The portal uses the host name of whichever gateway took the reply.
   const isPortal = settings.portal !== undefined && parentDomain(domain) === parentDomain(settings.hostname);
-  return isWebmail || isPortal ? MARK.portal : 0;
+  return isWebmail || isPortal ? CONVERSATION_MARK.portal : 0;
 }
 
 const parentDomain = (hostname: string): string => hostname.replace(/^[^.]+\.(?=.+\.)/, '');

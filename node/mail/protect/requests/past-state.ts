@@ -66,7 +66,11 @@ export interface PastState {
  * Null if it is unknown which changes preceded another gateway's message. Without `logHead`, their times decide. Rejects
  * with `unavailable` while the log is being fetched or replayed.
  */
-export type PastStates = (atMs: number, isAdopted: boolean, logHead?: LogHead) => Promise<PastState | null>;
+export type PastStateLoader = (
+  atMs: number,
+  isAdopted: boolean,
+  logHead?: LogHead,
+) => Promise<PastState | null>;
 
 type Change = Pick<StoredEvent, 'position' | 'atMs'>;
 
@@ -89,7 +93,7 @@ interface Replay {
   wasUsed: boolean;
 }
 
-export function createPastStates(ports: Ports): PastStates {
+export function createPastStateLoader(ports: Ports): PastStateLoader {
   const changesAfterPosition = createChangeFinder(ports.ledger, 'position');
   const changesAfterTime = createChangeFinder(ports.ledger, 'atMs');
   const replays = new Map<bigint, Replay>();

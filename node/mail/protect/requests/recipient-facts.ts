@@ -76,10 +76,10 @@ async function findEncryptionKeys(
   const hasKey = methods.some((method) => (method === 'smime' ? certificate : openPgp).found);
   const discovered = hasKey ? null : findDiscoveredKeys(ports.models, address, nowMs);
   if (!discovered) return partnerKeys;
-  if (certificate.unchecked && methods.includes('smime')) {
+  if (certificate.failedLookup && methods.includes('smime')) {
     const isKeyKnown = Boolean(discovered.smime ?? discovered.openpgp ?? discovered.unusable);
-    const unchecked = { ...certificate.unchecked, ...(isKeyKnown && { isKeyKnown }) };
-    return { certificate: { ...certificate, unchecked }, openPgp };
+    const failedLookup = { ...certificate.failedLookup, ...(isKeyKnown && { isKeyKnown }) };
+    return { certificate: { ...certificate, failedLookup }, openPgp };
   }
   return {
     certificate:
@@ -125,7 +125,7 @@ export async function gatherRecipientKeys(
     discovered?.unusable ??
     (await findClockDependentKeys(ports, address, organisation, found)) ??
     checkUnattributedUpload(models, address, organisation) ??
-    certificate.unchecked;
+    certificate.failedLookup;
   const searchSummary = ports.search.getSummary(address);
   const isInternal = scope.isInternal(address);
   const language = getAddressLanguage(models, address);
@@ -197,7 +197,7 @@ async function findClockDependentKeys(
       atMs,
       organisation,
     );
-    const isPossible = keysAtBound.certificate.found || keysAtBound.certificate.unchecked;
+    const isPossible = keysAtBound.certificate.found || keysAtBound.certificate.failedLookup;
     if (!certificate.found && isPossible) methods.add('smime');
     if (!openPgp.found && keysAtBound.openPgp.found) methods.add('openpgp');
   }
@@ -310,7 +310,7 @@ function restrictToProfile({ certificate }: EncryptionKeys, profile: ProfileName
   const openPgp = noKey('profileSmimeOnly');
   if (!certificate.found) return { certificate, openPgp };
   const key = readCertificate(certificate.found).publicKey;
-  const isAllowed = key?.asymmetricKeyType === 'rsa' && keyStrength(key).strength === 'fine';
+  const isAllowed = key?.asymmetricKeyType === 'rsa' && keyStrength(key).strength === 'strong';
   return { certificate: isAllowed ? certificate : noKey('profileNeedsRsa'), openPgp };
 }
 

@@ -5,7 +5,7 @@ import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type Author, findExternalSender, type LocalUsers, resolveAuthor } from '#domain/mail/author.ts';
 import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
 import type { PublicSigners, SignMethod, UserFacts } from '#domain/policy/facts.ts';
-import { MARK } from '#domain/policy/planning/conversation-marks.ts';
+import { CONVERSATION_MARK } from '#domain/policy/planning/conversation-marks.ts';
 import { referencedFields } from '#domain/policy/planning/decision-record.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
@@ -64,11 +64,11 @@ import {
   awaitOriginals,
   type ConversationPorts,
   findConversation,
+  getFallbackMarksIfPartitioned,
   isPresumedProtected,
-  presumeMarksIfPartitioned,
 } from './conversations.ts';
 import { findEntitledKeys } from './entitled-keys.ts';
-import type { PastStates } from './past-state.ts';
+import type { PastStateLoader } from './past-state.ts';
 import { type PolicyScope, resolvePolicyScope } from './policy-scope.ts';
 import { findAbsence, findPartnerKeys, gatherRecipientKeys, getVisibleUserFacts } from './recipient-facts.ts';
 
@@ -84,16 +84,16 @@ export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'm
   readonly importOpenPgpKey: ImportOpenPgpKey;
   /** Absent in a dry run, which records nothing. */
   readonly activateCertificates?: (recipients: readonly string[]) => Promise<void>;
-  readonly firstUse?: (offer: FirstUseOffer) => Promise<FirstUseOutcome>;
-  readonly phoneNumber?: Handlers<MainPort>['phoneNumber'];
+  readonly trustOnFirstUse?: (offer: FirstUseOffer) => Promise<FirstUseOutcome>;
+  readonly phoneNumber?: Handlers<MainPort>['recordPhoneNumber'];
   /** Whether the keys with these IDs have been stored. */
   readonly areKeysStored: (ids: readonly string[]) => Promise<boolean>;
   readonly pdfPassword: PdfPasswordHandler;
   readonly mailbox: MailboxHandler;
   /** Recalls a message. */
   readonly recall: (request: RecallRequest) => Promise<RecallResponse>;
-  readonly recalledWhileWaiting: (
-    message: Request<MainPort['recalledWhileWaiting']>,
+  readonly findRecalledRecipients: (
+    message: Request<MainPort['findRecalledRecipients']>,
   ) => Promise<readonly string[]>;
   /** Absent in a dry run. */
   readonly uploadLinks?: Handlers<MainPort>['uploadLinks'];
@@ -106,7 +106,7 @@ export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'm
   /** If absent, the `tls` method is never possible. */
   readonly lookUpTls?: TlsLookup;
   /** Absent in a dry run. */
-  readonly pastStates?: PastStates;
+  readonly loadPastState?: PastStateLoader;
   readonly findDeliveries: FindDeliveries;
   readonly challenges: ChallengeHandler;
   /** If absent, no message waits for a certificate. */
@@ -131,10 +131,10 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
       const knownMarks = await findConversation(ports, keys, facts.ruleSetRef.organisation);
       if (knownMarks === 0 && waitReason !== null)
         throw Object.assign(new Error(waitReason), { code: 'unavailable' });
-      const conversationMarks = knownMarks || presumeMarksIfPartitioned(ports, params);
+      const conversationMarks = knownMarks || getFallbackMarksIfPartitioned(ports, params);
       if (conversationMarks !== 0) return { ...facts, conversationMarks };
       if (!isPresumedProtected(ports, params)) return facts;
-      return { ...facts, conversationMarks: MARK.encrypted, areMarksPresumed: true };
+      return { ...facts, conversationMarks: CONVERSATION_MARK.encrypted, hasFallbackMarks: true };
     },
     markConversation: async ({ keys, marks }) => {
       await ports.conversations.add(keys, marks);
@@ -145,7 +145,7 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
       await ports.directory.prefetch(addresses);
       return null;
     },
-    tlsMethod: async ({ address, isThroughCloud: isCloudRouted }) =>
+    tlsMethod: async ({ address, isCloudRouted }) =>
       (await ports.lookUpTls?.(address, { isCloudRouted })) ?? { level: null, cause: '' },
     signingKeys: (params) => getSigningKeys(ports, params),
     keysToSend: async ({ address, kinds, ...message }) => {
@@ -160,13 +160,13 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
       ports.handleAnnouncement(params);
       return null;
     },
-    sentKey: async (params) => {
+    recordReceivedKey: async (params) => {
       ports.importOpenPgpKey(params);
       return null;
     },
-    wantsFirstUse: async ({ address, id }) =>
-      ports.firstUse !== undefined && isEligibleForFirstUse(ports.models, address, id),
-    firstUse: async (offer) => (await ports.firstUse?.(offer)) ?? 'log-unavailable',
+    isEligibleForFirstUse: async ({ address, id }) =>
+      ports.trustOnFirstUse !== undefined && isEligibleForFirstUse(ports.models, address, id),
+    trustOnFirstUse: async (offer) => (await ports.trustOnFirstUse?.(offer)) ?? 'log-unavailable',
     areKeysStored: ({ ids }) => ports.areKeysStored(ids),
     keySources: async ({ address, methods }) => {
       const { sources: allSources, waitMs } = ports.models.keySearch.search;
@@ -183,23 +183,23 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
       const key = ports.models.partnerKeys.getWithContents(fingerprint);
       return key && key.status !== 'revoked' ? fromBase64Url(key.facts.publicKey) : null;
     },
-    foundKeys: async (found) => {
+    recordFoundKeys: async (found) => {
       if (found.certificates.length + found.openPgp.length > 0) await ports.importFoundKeys(found);
       // While the clock is in doubt, a key may have been discarded as expired or not yet valid.
-      if (found.mail && !ports.clock?.uncertainty())
+      if (found.messageRef && !ports.clock?.uncertainty())
         ports.search.markUsed(found.source, found.address, found.problem);
       return { availableMethods: await listAvailableMethods(ports, found.address) };
     },
-    phoneNumber: async (params) => (await ports.phoneNumber?.(params)) ?? null,
+    recordPhoneNumber: async (params) => (await ports.phoneNumber?.(params)) ?? null,
     pdfPassword: (params) => ports.pdfPassword(params),
     mailbox: (params) => ports.mailbox(params),
     recall: (params) => ports.recall(params),
     letterhead: async (notice) => findLetterhead(ports.models, notice),
-    correspondence: async (latest) => {
+    recordCorrespondence: async (latest) => {
       rememberCorrespondence(latest);
       return null;
     },
-    recalledWhileWaiting: (params) => ports.recalledWhileWaiting(params),
+    findRecalledRecipients: (params) => ports.findRecalledRecipients(params),
     uploadLinks: async (params) => (await ports.uploadLinks?.(params)) ?? new Map(),
     contentDrafts: async (params) => listContentDrafts(ports.models.policy, params),
     takeAlertQuota: async ({ to, rules }) => checkAlertQuota(to, rules),
@@ -233,7 +233,7 @@ async function validateSigner(
   const result = await validator.validateSigner(query);
   if (!uncertainty) return result;
   const [earliestMs] = timeBounds(nowMs(), uncertainty);
-  const earliestResult = query.isTimeProven
+  const earliestResult = query.hasTrustedTimeStamp
     ? result
     : await validator.validateSigner({ ...query, atMs: earliestMs });
   if (result.problem !== earliestResult.problem || result.problem === 'revocation-unknown')
@@ -303,7 +303,7 @@ async function factsAtAcceptance(
   ports: HandlerPorts,
   { request, users, isAdopted, logHead }: Request<MainPort['factsAtAcceptance']>,
 ): Promise<FactsResponse | null> {
-  const past = await ports.pastStates?.(request.receivedAtMs, isAdopted, logHead);
+  const past = await ports.loadPastState?.(request.receivedAtMs, isAdopted, logHead);
   if (!past?.models.policy.published) return null;
   await past.directory.prefetch(users);
   return gatherFacts({ ...ports, ...past, nowMs: () => request.receivedAtMs }, request);

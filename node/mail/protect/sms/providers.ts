@@ -6,7 +6,7 @@ import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts'
 import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { buildSmsRequest, fillTemplate, type SmsValues } from '#domain/partners/sms/http-request.ts';
-import { countryCodeOf } from '#domain/partners/sms/phone-number.ts';
+import { getCountryCode } from '#domain/partners/sms/phone-number.ts';
 import { allowsCountry, type SmsProvider } from '#domain/partners/sms/sms-settings.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
@@ -30,7 +30,7 @@ export interface SmsMessage {
   readonly to: string;
   readonly text: string;
   /** Absent for a test message. */
-  readonly traced?: TracedNotice;
+  readonly traceFields?: TracedNotice;
 }
 
 /** `sent`: the provider has accepted the SMS, or it is in the queue. `detail` never contains the number, text or secret. */
@@ -47,18 +47,18 @@ const failed = (detail: string): ProviderResult => ({ kind: 'failed', detail });
 
 export async function sendToProvider(
   ports: ProviderPorts,
-  { to, text, traced }: SmsMessage,
+  { to, text, traceFields }: SmsMessage,
 ): Promise<ProviderResult> {
   const { settings, secret } = ports.models.sms.configuration;
   const { provider } = settings;
   if (!provider) return failed('no SMS provider is configured');
-  const country = countryCodeOf(to);
+  const country = getCountryCode(to);
   if (!allowsCountry(settings, country)) return failed(`the country code +${country} is not allowed`);
   try {
     const values = { number: to, text, secret: secret === null ? '' : await openSecret(ports.keys, secret) };
     return await (provider.kind === 'http'
       ? sendHttpRequest(ports, provider, values)
-      : enqueue(ports, provider, values, traced));
+      : enqueue(ports, provider, values, traceFields));
   } catch (error) {
     const { code, name } = error as Error & { code?: string };
     return failed(`the gateway could not send it (${code ?? name})`);
@@ -98,7 +98,7 @@ async function enqueue(
   { write, models, node, nowMs }: ProviderPorts,
   { from, ...provider }: Extract<SmsProvider, { kind: 'mail' }>,
   values: SmsValues,
-  traced: TracedNotice | undefined,
+  traceFields: TracedNotice | undefined,
 ): Promise<ProviderResult> {
   const to = fillTemplate(provider.to, values);
   const header = (messageId: string): Buffer =>
@@ -125,8 +125,8 @@ async function enqueue(
     to,
     zone: models.users.findDomain(to) ? 'inside' : 'outside',
     expiresAtMs: nowMs() + QUEUE_MS_MAX,
-    traced: traced && { ...traced, channel: 'sms' },
-    pieces: (messageId) => [...entityChunks(header(messageId), encodeQuotedPrintable([body]))],
+    traceFields: traceFields && { ...traceFields, channel: 'sms' },
+    buildChunks: (messageId) => [...entityChunks(header(messageId), encodeQuotedPrintable([body]))],
   });
   return { kind: 'sent' };
 }

@@ -20,22 +20,22 @@ interface PasswordSms {
   readonly sender: string;
   readonly recipient: string;
   readonly language: Language;
-  readonly isHandedOver: boolean;
+  readonly isDelivered: boolean;
   password(): Promise<string>;
   /** Recorded after sending, so that a message that is processed twice causes one SMS. */
-  readonly handOverFact: Fact;
+  readonly deliveryFact: Fact;
 }
 
 /** Returns whether the provider has accepted the password, now or earlier. */
 export async function sendPasswordBySms(ports: PasswordSmsPorts, request: PasswordSms): Promise<boolean> {
-  const { kind, sender, recipient, language, handOverFact } = request;
+  const { kind, sender, recipient, language, deliveryFact } = request;
   if (ports.models.pdf.policy.delivery !== 'sms') return false;
-  if (request.isHandedOver || ports.outbox.has(handOverFact.meta.requestId)) return true;
+  if (request.isDelivered || ports.outbox.has(deliveryFact.meta.requestId)) return true;
   const to = await ports.sms.findPhoneNumber(recipient, sender);
   if (to === null) return false;
   const text = noticeTexts(language)(`sms.password.${kind}`, { sender, password: await request.password() });
-  const traced = { purpose: 'password', sender, recipient, message: request.spoolId } as const;
-  if ((await ports.sms.sendSms({ to, text, traced })).kind !== 'sent') return false;
-  if ((await ports.outbox.record(handOverFact)) === 'recorded') await catchUp(ports);
+  const traceFields = { purpose: 'password', sender, recipient, message: request.spoolId } as const;
+  if ((await ports.sms.sendSms({ to, text, traceFields })).kind !== 'sent') return false;
+  if ((await ports.outbox.record(deliveryFact)) === 'recorded') await catchUp(ports);
   return true;
 }

@@ -49,12 +49,17 @@ export function createSmsSender(
     }
   }
 
-  function trace({ traced }: SmsMessage, atMs: number, event: NoticeResult['event'], reply: string): void {
-    if (!traced) return;
+  function trace(
+    { traceFields }: SmsMessage,
+    atMs: number,
+    event: NoticeResult['event'],
+    reply: string,
+  ): void {
+    if (!traceFields) return;
     const { provider } = models.sms.configuration.settings;
     const nextHop = provider?.kind === 'http' ? (URL.parse(provider.url)?.hostname ?? '') : '';
     const result = { event, nextHop, reply };
-    traceNotice(ports, noticeTraceId(randomUUID()), { ...traced, atMs, channel: 'sms', result });
+    traceNotice(ports, noticeTraceId(randomUUID()), { ...traceFields, atMs, channel: 'sms', result });
   }
 
   return {

@@ -1,7 +1,7 @@
 /** Stores the number that a sender gave in a subject. It never replaces one from an operator, a directory or another message. */
 
 import { findRecordFromOtherSenders } from '#domain/partners/sms/number-source.ts';
-import { countryCodeOf, maskPhoneNumber } from '#domain/partners/sms/phone-number.ts';
+import { getCountryCode, maskPhoneNumber } from '#domain/partners/sms/phone-number.ts';
 import {
   type PhoneRecord,
   phoneNumberStream,
@@ -48,7 +48,7 @@ async function recordNumber(
 ): Promise<void> {
   const at = ports.nowMs();
   const secret = confirmedSecret ?? (await ports.keys.sealPhoneNumber({ address: recipient, number }));
-  const country = countryCodeOf(number);
+  const country = getCountryCode(number);
   const command = { type: 'SetPhoneNumber', secret, country, givenBy: { sender, spoolId }, at } as const;
   // The nonce makes the id unique: a number that was removed while its message waited is stored again.
   const requestId = `phone number|${secret.nonce}|${spoolId}`;

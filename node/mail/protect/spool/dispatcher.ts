@@ -101,23 +101,23 @@ export function createDispatcher<R>(
         if (hasCounterFile) rmSync(counterPath(job), { force: true });
         return;
       }
-      if (result.kind === 'later') restoreAttemptCount(job, crashes);
+      if (result.kind === 'deferred') restoreAttemptCount(job, crashes);
       if (stopped) return;
-      if (result.kind === 'later' && !ports.isInLocalSpool(job)) {
+      if (result.kind === 'deferred' && !ports.isInLocalSpool(job)) {
         ports.log.info({ spoolId }, 'message is no longer in the spool');
         rmSync(counterPath(job), { force: true });
         return;
       }
-      if (result.kind === 'later' && withdrawals.has(spoolId)) continue;
-      blockedMs = result.kind === 'later' && result.mayBePermanent ? blockedMs + waitMs : 0;
+      if (result.kind === 'deferred' && withdrawals.has(spoolId)) continue;
+      blockedMs = result.kind === 'deferred' && result.mayBePermanent ? blockedMs + waitMs : 0;
       if (blockedMs > GIVE_UP_MS) {
         reason = result.reason;
         break;
       }
-      const isUncertain = result.kind === 'later' && result.isUncertain;
+      const isUncertain = result.kind === 'deferred' && result.isUncertain;
       if (isUncertain) uncertainRetries += 1;
       const isOutOfRetries = isUncertain && uncertainRetries >= UNCERTAIN_RETRIES_MAX;
-      if (result.kind === 'later' && !isOutOfRetries) {
+      if (result.kind === 'deferred' && !isOutOfRetries) {
         ports.log.warn({ spoolId, reason: result.reason, againInMs: waitMs }, 'message deferred');
         ports.onWait(spoolId, result.reason);
         await wait(spoolId, waitMs);
@@ -141,7 +141,7 @@ export function createDispatcher<R>(
   /** Runs one message at a time, so that a crash identifies the culprit. The last attempt gets a new worker. */
   function runIsolated(job: SpooledJob, attempt: number): Promise<JobResult<R>> {
     return isolatedRuns.run(async (): Promise<JobResult<R>> => {
-      if (stopped) return { kind: 'later', reason: 'stopping', isUncertain: false };
+      if (stopped) return { kind: 'deferred', reason: 'stopping', isUncertain: false };
       writeFileSync(counterPath(job), String(attempt));
       return ports.pool.run(job, attempt < ATTEMPTS_MAX ? 'exclusive' : 'dedicated');
     });

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { createProgressClient } from '#node/cluster/shadow/clients/progress-client.ts';
 import { removePriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { watchSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts';
-import type { MailReport } from '#node/mail/protect/pipeline/contracts/report.ts';
+import type { MessageReport } from '#node/mail/protect/pipeline/contracts/report.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -24,7 +24,7 @@ export interface MessageFinisher {
   /** `markers` are absent if the pipeline did not finish. Rejects if the message is still in the spool. */
   finish(
     job: SpooledJob,
-    report: Pick<MailReport, 'recipients' | 'reports'>,
+    report: Pick<MessageReport, 'recipients' | 'reports'>,
     markers?: readonly string[],
   ): Promise<void>;
   isReplicated(): boolean;

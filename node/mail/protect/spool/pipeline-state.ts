@@ -23,7 +23,7 @@ export type PipelineState = Omit<z.infer<typeof stateSchema>, 'v'>;
 
 export interface PipelineStateWriter {
   /** Sets the number of facts in the outbox. */
-  facts(count: number): void;
+  setOutboxSize(count: number): void;
   /** Sets why a message is deferred; null if it no longer is. */
   setWaitReason(spoolId: string, reason: string | null): void;
   /** By spool id. */
@@ -56,7 +56,7 @@ export function createPipelineStateWriter({
 
   return {
     reasons,
-    facts(count) {
+    setOutboxSize(count) {
       facts = count;
       write();
     },

@@ -22,7 +22,7 @@ import {
 import { type OpenedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
-import { type MailReport, quarantineReport } from '../pipeline/contracts/report.ts';
+import { type MessageReport, quarantineReport } from '../pipeline/contracts/report.ts';
 import { openSpoolFile } from '../pipeline/handover/sealed-outcome.ts';
 import type { MessageFinisher } from './finish-message.ts';
 
@@ -109,7 +109,7 @@ function traceQuarantine(
   sizeBytes: number,
   reason: string,
   { journal, nowMs }: QuarantinePorts,
-): MailReport {
+): MessageReport {
   const report = quarantineReport(job.spoolId, header?.envelope ?? null, sizeBytes, reason);
   journal.write({ atMs: nowMs(), event: 'decided', ...report });
   return report;

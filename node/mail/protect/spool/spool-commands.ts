@@ -32,7 +32,7 @@ export interface SpooledEnvelope {
 
 export interface SpoolCalls {
   /** The deferred messages, grouped by reason. */
-  waits(
+  listDeferred(
     request: Record<never, never>,
   ): Promise<{ isPaused: boolean; waits: { reason: string; spoolIds: string[] }[] }>;
   /** Null for a message that cannot be opened now. */
@@ -40,7 +40,7 @@ export interface SpoolCalls {
   /** False while processing is paused. */
   retry(request: { spoolId: string }): Promise<boolean>;
   /** Deletes or quarantines the message, durably. False when that could not begin by `untilMs`; nothing has changed then. */
-  withdraw(request: { spoolId: string; act: 'delete' | 'hold'; untilMs: number }): Promise<boolean>;
+  withdraw(request: { spoolId: string; action: 'delete' | 'hold'; untilMs: number }): Promise<boolean>;
   /** Queues entries that `web` has generated, with a copy on another gateway (system-queue.ts). */
   queueSystemMail(request: { entries: readonly QueueCopy[] }): Promise<null>;
 }
@@ -83,7 +83,7 @@ export function createSpoolCommands(ports: SpoolCommandPorts): SpoolCalls {
       await writeSystemEntries(ports, entries);
       return null;
     },
-    async waits() {
+    async listDeferred() {
       const groups = Map.groupBy(ports.reasons.keys(), (spoolId) => ports.reasons.get(spoolId) ?? '');
       return { isPaused: isPaused(), waits: [...groups].map(([reason, spoolIds]) => ({ reason, spoolIds })) };
     },
@@ -93,15 +93,15 @@ export function createSpoolCommands(ports: SpoolCommandPorts): SpoolCalls {
       dispatcher.retry(spoolId);
       return true;
     },
-    async withdraw({ spoolId, act, untilMs }) {
+    async withdraw({ spoolId, action, untilMs }) {
       const job = { spoolId, path: spoolFilePath(layout, spoolId), isRetry: true };
       const isInSpool = (): boolean => isSpoolId(spoolId) && existsSync(job.path);
-      if (act === 'hold' && isInSpool() && !canQuarantine(await readHeader(spoolId))) return false;
+      if (action === 'hold' && isInSpool() && !canQuarantine(await readHeader(spoolId))) return false;
       if (!isInSpool() || untilMs <= Date.now()) return false;
       return dispatcher.withdraw(job, untilMs - Date.now(), async () => {
         const recipients = (await readHeader(spoolId)).envelope.recipients.map(({ address }) => address);
         removeStaleQuarantineEntries(layout, spoolId, recipients, new Set()); // Left by an attempt that failed halfway.
-        await (act === 'hold'
+        await (action === 'hold'
           ? ports.quarantine(job, STOPPED)
           : ports.finisher.finish(job, { recipients: [] }));
         syncFolder(layout.spoolReady);

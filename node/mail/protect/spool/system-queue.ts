@@ -6,7 +6,7 @@
  */
 
 import { createProgressClient } from '#node/cluster/shadow/clients/progress-client.ts';
-import { createSecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
+import { createSpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
 import {
   isNamedAfterMessage,
   packSystemMail,
@@ -27,10 +27,10 @@ const LOG_FORMAT_MIN = 5;
 
 export async function openSystemQueue(
   context: ProcessContext,
-  otherGateways: () => readonly Pick<ClusterMember, 'reads'>[],
+  otherGateways: () => readonly Pick<ClusterMember, 'maxLogFormat'>[],
 ): Promise<QueueWriter> {
   const { layout, settings, log } = context;
-  const secondCopy = createSecondCopy(layout, settings.node, log);
+  const replicator = createSpoolReplicator(layout, settings.node, log);
   const progress = createProgressClient(layout, () => true);
   const spool = await openPartnerSpool(context, {
     incoming: layout.systemMailIncoming,
@@ -45,11 +45,11 @@ export async function openSystemQueue(
   }
 
   async function write(originalEntries: readonly QueueCopy[]): Promise<void> {
-    const spoolId = partnerSpoolId(secondCopy, systemMailId(originalEntries));
-    const replicate = secondCopy.spoolingHook(spoolId);
+    const spoolId = partnerSpoolId(replicator, systemMailId(originalEntries));
+    const replicate = replicator.spoolingHook(spoolId);
     if (replicate === null) return enqueue(originalEntries);
     const gateways = otherGateways();
-    if (gateways.length === 0 || gateways.some(({ reads }) => reads < LOG_FORMAT_MIN)) {
+    if (gateways.length === 0 || gateways.some(({ maxLogFormat }) => maxLogFormat < LOG_FORMAT_MIN)) {
       // The handover of a message deletes all entries that are named after it.
       return enqueue(
         originalEntries.some(isNamedAfterMessage) ? renameEntries(spoolId, originalEntries) : originalEntries,
@@ -57,7 +57,7 @@ export async function openSystemQueue(
     }
 
     const { header, content, entries } = packSystemMail(spoolId, originalEntries, Date.now());
-    const file = spool.incoming(spoolId, HEADER_BYTES_MAX);
+    const file = spool.createFile(spoolId, HEADER_BYTES_MAX);
     await file.push(content);
     let queueing: Promise<void> | undefined;
     // The entries are queued while the file is still arriving. A kept original without them would count as finished.
@@ -86,7 +86,7 @@ export async function openSystemQueue(
     write,
     async close() {
       await Promise.all([progress.close(), spool.close(), queue?.close()]);
-      secondCopy.close();
+      replicator.close();
     },
   };
 }

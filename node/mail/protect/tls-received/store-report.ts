@@ -39,7 +39,7 @@ export function storeTlsReport(mail: ClassifiedMail, layout: Layout, nowMs: numb
     const report = extractReport(mail);
     if (report)
       writeReport(
-        { ...report, receivedAtMs: nowMs, isProven: Boolean(mail.checked) },
+        { ...report, receivedAtMs: nowMs, isProven: Boolean(mail.authResults) },
         receivedFolder(layout),
       );
   } catch {
@@ -47,12 +47,12 @@ export function storeTlsReport(mail: ClassifiedMail, layout: Layout, nowMs: numb
   }
 }
 
-function extractReport({ entity, octets, checked }: ClassifiedMail): TlsReport | null {
+function extractReport({ entity, octets, authResults }: ClassifiedMail): TlsReport | null {
   const part = [...walkEntities(entity)].find(({ contentType }) =>
     REPORT_CONTENT_TYPE.test(contentType.value),
   );
   if (!part || part.end - part.bodyStart > PART_BYTES_MAX) return null;
-  if (checked && checked.words.dkim !== 'pass') return null;
+  if (authResults && authResults.words.dkim !== 'pass') return null;
   return readTlsReport(concatChunks(decodedBody(octets, part)));
 }
 

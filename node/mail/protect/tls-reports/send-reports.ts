@@ -127,7 +127,8 @@ async function submit(
     zone: 'outside',
     isTlsReport: true,
     expiresAtMs: nowMs() + LIFETIME_MS,
-    pieces: (messageId) => buildReportMessage({ facts, to: uri.address, nowMs: nowMs(), messageId, gzipped }),
+    buildChunks: (messageId) =>
+      buildReportMessage({ facts, to: uri.address, nowMs: nowMs(), messageId, gzipped }),
   });
   return true;
 }

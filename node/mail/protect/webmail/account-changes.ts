@@ -42,15 +42,17 @@ import { groupByOwner, listAccountsForSender } from '#projections/webmail-owners
 import { catchUp } from '../context/context.ts';
 import { findSenderName } from '../notices/letterhead.ts';
 import { buildNoticeMessage } from '../notices/send-notice.ts';
-import { buildSystemMailCopy, type FinishSystemMail } from '../notices/system-mail.ts';
-import type { HandOverPorts } from './hand-over-password.ts';
+import { buildSystemMailCopy, type SystemMailSigner } from '../notices/system-mail.ts';
+import type { PasswordDeliveryPorts } from './deliver-password.ts';
 
 const POLL_MS = 1000; // A user who gets a new password by telephone signs in immediately.
 
-export interface ChangePorts extends Omit<ProtectContext, 'settings'>, Pick<HandOverPorts, 'pdfKeys'> {
+export interface ChangePorts
+  extends Omit<ProtectContext, 'settings'>,
+    Pick<PasswordDeliveryPorts, 'pdfKeys'> {
   readonly settings?: { readonly timeZone?: string | undefined };
-  readonly ledger: HandOverPorts['ledger'] & Pick<LedgerPort, 'status'>;
-  readonly finish: FinishSystemMail;
+  readonly ledger: PasswordDeliveryPorts['ledger'] & Pick<LedgerPort, 'status'>;
+  readonly signSystemMail: SystemMailSigner;
   /** Whether this gateway is the one that runs the job. */
   readonly isLeader: () => Promise<boolean>;
   readonly gateways: { mayHaveUnmergedChanges(): Promise<boolean> };
@@ -202,10 +204,10 @@ async function buildFollowUpMessage(
     from: sender,
     to: address,
     signing: 'webmail',
-    bounces: isInvitation && isLocalSender, // To the sender of the waiting message.
+    allowsBounce: isInvitation && isLocalSender, // To the sender of the waiting message.
   });
-  const { header, pieces } = await buildSystemMailCopy(message, ports);
-  return { header, mail: Buffer.concat([...pieces]).toString('base64') };
+  const { header, chunks } = await buildSystemMailCopy(message, ports);
+  return { header, mail: Buffer.concat([...chunks]).toString('base64') };
 }
 
 async function buildInvitation(

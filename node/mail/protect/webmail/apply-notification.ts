@@ -159,7 +159,7 @@ async function emailCode(
     to,
     expiresAtMs,
     signing: 'webmail',
-    traced: { purpose: 'code' },
+    traceFields: { purpose: 'code' },
     content: codeNotice(language, { site: 'webmail', code, minutes: EMAIL_CODE_VALID_MINUTES }),
   });
 }

@@ -16,7 +16,7 @@ import { accountStream, hasPassword, type WebmailAccount } from '#domain/partner
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
 import { openJsonToken } from '#node/partners/pdf-passwords/link-token.ts';
 import {
-  ASK_FOR_PASSWORD,
+  REQUEST_PASSWORD_RESET,
   RESET_PASSWORD,
   RESET_PATH,
 } from '#node/partners/webmail/protocol/sign-in-requests.ts';
@@ -29,7 +29,7 @@ import { currentAccounts, isAccountFor } from '#projections/webmail-owners.ts';
 import { catchUp, getAddressLanguage, type ProtectContext } from '../context/context.ts';
 import { sendNotice } from '../notices/send-notice.ts';
 import type { WriteSystemMail } from '../notices/system-mail.ts';
-import { type HandOverPorts, handOverPassword } from './hand-over-password.ts';
+import { deliverMailboxPassword, type PasswordDeliveryPorts } from './deliver-password.ts';
 import { findGrantAccount, MIN_RESPONSE_MS } from './serve-codes.ts';
 import { defineHandler, type RequestHandler } from './serve-requests.ts';
 
@@ -49,7 +49,7 @@ const tokenSchema = z.strictObject({
 
 type ResetToken = z.infer<typeof tokenSchema>;
 
-type Ports = HandOverPorts &
+type Ports = PasswordDeliveryPorts &
   Pick<ProtectContext, 'hostname' | 'layout'> & {
     readonly keys: Pick<KeysPort, 'sealToken' | 'openToken'>;
     readonly pdfKeys: Pick<PdfKeysPort, 'signInSecret'>;
@@ -75,7 +75,7 @@ export function forgottenPasswordHandlers(ports: Ports): RequestHandler[] {
   }
 
   return [
-    defineHandler(ASK_FOR_PASSWORD, async ({ address, grant }) => {
+    defineHandler(REQUEST_PASSWORD_RESET, async ({ address, grant }) => {
       if (grant) {
         const grantedAccount = await findGrantAccount(ports, grant);
         // The new password opens all messages, so it stays with the account's organisation.
@@ -159,7 +159,7 @@ async function issuePassword(
   if (result.kind === 'refused') throw new Error('the account was closed');
   const { account } = result;
   await catchUp(ports);
-  if (!(await handOverPassword(ports, account, sender)))
+  if (!(await deliverMailboxPassword(ports, account, sender)))
     throw new Error('the messenger did not accept the password');
   if (models.webmail.findAccountByName(account.name)?.handedOver) return 'handedOver';
   const password = await pdfKeys.webmailPassword({
@@ -173,7 +173,7 @@ async function issuePassword(
     kind: 'passwordIssued',
     language,
     to: sender,
-    traced: { purpose: 'password', sender, recipient: address },
+    traceFields: { purpose: 'password', sender, recipient: address },
     content: passwordIssuedNotice(language, { address, password }),
   });
   return 'emailed';

@@ -16,21 +16,21 @@ import {
   visitorSubmissionId,
 } from '#domain/partners/contact/visitor-submission.ts';
 import {
-  isWrittenBy,
+  hasFromAddress,
   parseSubmissionName,
   type SubmissionHeader,
 } from '#domain/partners/webmail/submission.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
-import type { SecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
+import type { SpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
 import { importVisitorMessage } from '#node/mail/protect/contact/import-visitor-message.ts';
 import type { WriteSystemMail } from '#node/mail/protect/notices/system-mail.ts';
 import {
-  type BrowserMail,
+  type BrowserMessage,
   partnerEnvelope,
   partnerSpoolId,
   spoolPartnerMail,
 } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
-import { type NoteHeader, noteSchema } from '#node/partners/webmail/protocol/notes.ts';
+import { type NoteHeader, notificationSchema } from '#node/partners/webmail/protocol/notes.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
@@ -61,7 +61,7 @@ export interface SubmissionPorts
   readonly layout: Pick<Layout, 'webmailSubmissions' | 'publishedHead'>;
   readonly keys: Pick<KeysPort, 'openSealedKey' | 'sealToken' | 'openToken' | 'pdfMailboxName'>;
   readonly spool: SpoolWriter;
-  readonly secondCopy: Pick<SecondCopy, 'spoolingHook' | 'idPrefix'>;
+  readonly replicator: Pick<SpoolReplicator, 'spoolingHook' | 'idPrefix'>;
   readonly handleNotification: NotificationHandler;
   readonly write: WriteSystemMail;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
@@ -135,7 +135,7 @@ function requireAccount({ models }: SubmissionPorts, mailbox: string): WebmailAc
 async function importNotification(ports: SubmissionPorts, path: string): Promise<void> {
   const file = await openSealedFile<NoteHeader>(path, (box) => ports.keys.openSealedKey({ box }));
   file.close();
-  const note = noteSchema.parse(file.header.told); // The field `told` contains the notification (legacy name).
+  const note = notificationSchema.parse(file.header.told); // The field `told` contains the notification (legacy name).
   await ports.handleNotification(note, ports.models.webmail.findAccountByName(note.mailbox));
 }
 
@@ -151,7 +151,7 @@ async function importReply(
     const address = pdfProof
       ? await resolvePdfMailboxOwner(ports, mailbox, pdfProof)
       : requireAccount(ports, mailbox).address;
-    if (!isWrittenBy(octets, address)) throw new Error('the author is not the owner of the mailbox');
+    if (!hasFromAddress(octets, address)) throw new Error('the author is not the owner of the mailbox');
     const recipients = submission.recipients.filter(
       (recipient) => models.users.findDomain(recipient) !== null,
     );
@@ -177,9 +177,9 @@ const importFromVisitor = (ports: SubmissionPorts, id: string, path: string): Pr
     importVisitorMessage(ports, id, file, (message) => spoolMessage(ports, message)),
   );
 
-async function spoolMessage(ports: SubmissionPorts, message: BrowserMail): Promise<void> {
+async function spoolMessage(ports: SubmissionPorts, message: BrowserMessage): Promise<void> {
   const { listener, author, peerAddress } = message;
-  const spoolId = partnerSpoolId(ports.secondCopy, message.id);
+  const spoolId = partnerSpoolId(ports.replicator, message.id);
   const header: SpoolHeader = {
     v: 1,
     spoolId,
@@ -203,6 +203,6 @@ async function spoolMessage(ports: SubmissionPorts, message: BrowserMail): Promi
   await spoolPartnerMail(
     ports,
     { ...message, header, from: listener },
-    ports.secondCopy.spoolingHook(spoolId),
+    ports.replicator.spoolingHook(spoolId),
   );
 }

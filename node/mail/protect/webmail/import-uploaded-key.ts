@@ -9,13 +9,13 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
-import { ownKeyNotice } from '#domain/partners/webmail/notices.ts';
+import { keyUploadedNotice } from '#domain/partners/webmail/notices.ts';
 import { KEY_FILE_BYTES_MAX, type SubmissionHeader } from '#domain/partners/webmail/submission.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { readCertificateFile, readKeyFile } from '#node/formats/crypto/key-file.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { buildImportCommand } from '#node/mail/protect/key-learning/store-certificate.ts';
 import { resolvePartnerLanguage } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -81,9 +81,9 @@ async function notifyOwner(
     language,
     from: contact,
     to: address,
-    bounces: true,
+    allowsBounce: true,
     signing: 'webmail',
-    content: ownKeyNotice(language, { address, contact }),
+    content: keyUploadedNotice(language, { address, contact }),
   });
 }
 
@@ -100,7 +100,7 @@ async function importCertificates(
   createMeta: MetaFactory,
 ): Promise<void> {
   const certificates = readCertificateFile(octets).slice(0, KEYS_MAX);
-  const facts = certificates.map((certificate) => toCertificateFacts(certificate, null));
+  const facts = certificates.map((certificate) => toCertificateDetails(certificate, null));
   const isCa = ({ usages }: (typeof facts)[number]): boolean => usages.includes('ca');
   // CAs first, so that the leaf never lacks its path.
   for (const certificateFacts of facts.toSorted((a, b) => Number(isCa(b)) - Number(isCa(a)))) {
@@ -118,7 +118,7 @@ async function importCertificates(
     const isForeign = isForeignUpload(models, stream, models.users.findOrganisation(sender));
     if (result.state.status !== 'known' || result.state.trust !== (isForeign ? 'trusted' : 'by-path'))
       continue;
-    const trust = { type: 'TrustCertificate', again: isForeign, at: meta.atMs } as const;
+    const trust = { type: 'TrustCertificate', force: isForeign, at: meta.atMs } as const;
     await execute(ledger, certificateDecider, stream, trust, createMeta(`${certificateFacts.sha256}|trust`));
   }
 }
@@ -129,7 +129,7 @@ async function importOpenPgpKeys(
   { address, sender }: WebmailAccount,
   createMeta: MetaFactory,
 ): Promise<void> {
-  const [{ importPublicKeys }, { toPartnerKeyFacts }] = await Promise.all([
+  const [{ importPublicKeys }, { toPartnerKeyDetails }] = await Promise.all([
     import('#node/formats/crypto/openpgp/public-key.ts'),
     import('#node/formats/crypto/openpgp/partner-key-facts.ts'),
   ]);
@@ -144,7 +144,7 @@ async function importOpenPgpKeys(
       type: 'ImportPartnerKey' as const,
       fingerprint,
       origin: 'mail' as const,
-      ...toPartnerKeyFacts(key),
+      ...toPartnerKeyDetails(key),
       revoked: key.status === 'revoked',
       at: meta.atMs,
     };
@@ -152,7 +152,7 @@ async function importOpenPgpKeys(
     const isForeign = isForeignUpload(models, stream, models.users.findOrganisation(sender));
     if (result.kind === 'refused' || result.state.status !== (isForeign ? 'trusted' : 'untrusted')) continue;
     if (key.status !== 'valid' || !hasOnlyAddress(key.addresses, address)) continue;
-    const trust = { type: 'TrustPartnerKey', again: isForeign, at: meta.atMs } as const;
+    const trust = { type: 'TrustPartnerKey', force: isForeign, at: meta.atMs } as const;
     await execute(ledger, partnerKeyDecider, stream, trust, createMeta(`${fingerprint}|trust`));
   }
 }

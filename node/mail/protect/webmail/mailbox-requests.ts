@@ -32,12 +32,16 @@ import {
 import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { MailboxRequest, MailboxResponse } from '../pipeline/contracts/requests.ts';
 import type { Sms } from '../sms/sms.ts';
-import { type HandOverPorts, handOverPassword, sendMailboxPasswordBySms } from './hand-over-password.ts';
+import {
+  deliverMailboxPassword,
+  type PasswordDeliveryPorts,
+  sendMailboxPasswordBySms,
+} from './deliver-password.ts';
 import { postponeNotification } from './notify-recipient.ts';
 
 export type MailboxHandler = (request: MailboxRequest) => Promise<MailboxResponse>;
 
-type MailboxPorts = HandOverPorts &
+type MailboxPorts = PasswordDeliveryPorts &
   Pick<ProtectContext, 'layout'> & {
     readonly pdfKeys: Pick<PdfKeysPort, 'signInSecret' | 'webmailCodeKeys'>;
     readonly sms: Sms;
@@ -62,7 +66,7 @@ export function createMailboxHandler(ports: MailboxPorts): MailboxHandler {
       const usesPassword = hasPassword(account) && signIn.includes('password');
       const isIssuedNow = reset || account.spoolId === spoolId;
       const deliversPassword = usesPassword || (isIssuedNow && hasPassword(account));
-      if (deliversPassword && !(await handOverPassword(ports, account, sender)))
+      if (deliversPassword && !(await deliverMailboxPassword(ports, account, sender)))
         return deferredResponse('messenger');
       const isSentBySms = deliversPassword && (await sendMailboxPasswordBySms(ports, account, request));
       const { webmail, pdf } = models;
@@ -86,7 +90,7 @@ export function createMailboxHandler(ports: MailboxPorts): MailboxHandler {
         ...(!usesPassword && { isCodeOnly: true }),
         isNew: deliversPassword && account.spoolId === spoolId,
         isRenewed: password !== (account.firstPassword ?? account.opened),
-        isChosen: chosenAt !== null,
+        hasOwnPassword: chosenAt !== null,
         sharedBy: handedOver || isSentBySms || pdf.policy.delivery === 'messenger' ? null : account.sender,
         delivery: pdf.policy.delivery === 'sms' && !isSentBySms ? 'sender' : pdf.policy.delivery,
         url: getWebmailUrl(models, sender) ?? '',
@@ -108,8 +112,8 @@ const allowsCode = (signIn: readonly SignInMethod[]): boolean =>
 /** A message that allows a code always gets a short link, and so waits for an older webmail server to be upgraded. */
 async function buildLinkFacts(ports: MailboxPorts, account: WebmailAccount, signIn: readonly SignInMethod[]) {
   const { pdfKeys } = ports;
-  const { opened, password: version, chosenAt } = account;
-  const withoutLink = { opened, linkKey: null, numericPassword: 0 };
+  const { opened: createdVersion, password: version, chosenAt } = account;
+  const withoutLink = { opened: createdVersion, linkKey: null, numericPassword: 0 };
   if (!allowsCode(signIn) && !serversSupportSignInMethods(ports)) return withoutLink;
   // The secret is created on first use, which needs a writable event log.
   const linkKey = await pdfKeys.signInSecret({ purpose: 'links' }).catch((error: unknown) => {
@@ -118,9 +122,9 @@ async function buildLinkFacts(ports: MailboxPorts, account: WebmailAccount, sign
   });
   const stream = accountStream(account);
   const isNumeric = chosenAt === null && /^\d+$/.test(await pdfKeys.webmailPassword({ stream, version }));
-  const facts = { opened, linkKey, numericPassword: isNumeric ? version : 0 };
+  const facts = { opened: createdVersion, linkKey, numericPassword: isNumeric ? version : 0 };
   if (!allowsCode(signIn)) return facts;
-  const publicKeys = await pdfKeys.webmailCodeKeys({ stream, opened });
+  const publicKeys = await pdfKeys.webmailCodeKeys({ stream, createdVersion });
   return { ...facts, codes: { publicKeys } };
 }
 
@@ -203,7 +207,7 @@ async function ensureAccount(
 
 /** The suffix of a new account. Gateways that have a majority all choose the same one, and so open only one account. */
 async function chooseAccountSuffix(
-  { models, ledger }: HandOverPorts,
+  { models, ledger }: PasswordDeliveryPorts,
   address: string,
   sender: string,
 ): Promise<string> {

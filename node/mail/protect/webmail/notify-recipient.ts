@@ -100,9 +100,9 @@ export async function notifyRecipient(
     fromName: senderName,
     to: address,
     content: mailboxReminder(language, { ...facts, sender: senderName ?? findSenderName(models, sender) }),
-    traced: { purpose: 'notification', message: parseItemSpoolId(note.item) ?? undefined },
+    traceFields: { purpose: 'notification', message: parseItemSpoolId(note.item) ?? undefined },
     inReplyTo: metadata.messageId,
-    bounces: true,
+    allowsBounce: true,
     signing: sign,
   });
 }

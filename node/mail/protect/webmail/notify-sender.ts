@@ -156,7 +156,7 @@ async function notifyAll(
       copy: { item, mailbox },
       subject: about?.subject ?? '',
       inReplyTo: about?.messageId,
-      writtenAtMs: about?.atMs ?? parseSpoolIdTime(spoolId) ?? atMs,
+      sentAtMs: about?.atMs ?? parseSpoolIdTime(spoolId) ?? atMs,
     });
 }
 
@@ -175,7 +175,7 @@ export async function sendReceipt(ports: ReceiptPorts, receipt: AddressedReceipt
   const { id, spoolId, to, kind, subject, inReplyTo, copy } = receipt;
   const domain = models.users.findDomain(to);
   if (domain === null) return; // Only local users are notified.
-  if (isPseudonym(to) || models.erasures.containsErasedAddress(to, receipt.writtenAtMs)) return;
+  if (isPseudonym(to) || models.erasures.containsErasedAddress(to, receipt.sentAtMs)) return;
   const { language } = domain.settings;
   const gateway = `MAILER-DAEMON@${reportDomain(to, hostname, models.users.findOrganisation(to))}`;
   const offer =
@@ -208,5 +208,5 @@ export async function sendReceipt(ports: ReceiptPorts, receipt: AddressedReceipt
   // A reply then names the message. Part of the usual id keeps the notices about one message distinct.
   const withReference = (messageId: string): string =>
     offer ? `<${offer.reference}.${messageId.slice(1, 9)}@${hostname}>` : messageId;
-  await ports.write({ ...notice, pieces: (messageId) => notice.pieces(withReference(messageId)) });
+  await ports.write({ ...notice, buildChunks: (messageId) => notice.buildChunks(withReference(messageId)) });
 }

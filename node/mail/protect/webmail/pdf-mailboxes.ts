@@ -2,7 +2,7 @@
 import { pairVisibleTo, pdfPairStream, replyPasswords } from '#domain/partners/pdf/pdf-pair.ts';
 import { repliesInWebmail } from '#domain/partners/pdf/pdf-policy.ts';
 import { openLink, type PdfLink } from '#node/partners/pdf-passwords/link-token.ts';
-import { ASK_PDF_SENDER, MAY_REPLY_TO_PDF } from '#node/partners/webmail/protocol/pdf-link.ts';
+import { MAY_REPLY_TO_PDF, REQUEST_PDF_PASSWORD } from '#node/partners/webmail/protocol/pdf-link.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ProtectContext } from '../context/context.ts';
 import { createForgottenPasswordNotifier, type ForgottenPasswordPorts } from '../pdf/forgotten-password.ts';
@@ -20,7 +20,7 @@ export function pdfMailboxHandlers(ports: Ports & ForgottenPasswordPorts): Reque
   const { pdf } = ports.models;
   const notifySender = createForgottenPasswordNotifier(ports);
   return [
-    defineHandler(ASK_PDF_SENDER, async ({ proof }) => {
+    defineHandler(REQUEST_PDF_PASSWORD, async ({ proof }) => {
       const link = await openProofLink(ports, proof);
       return link !== null && notifySender(link);
     }),

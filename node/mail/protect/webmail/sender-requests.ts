@@ -67,7 +67,7 @@ export async function applySenderRequest(
     reason: via === 'page' ? 'on the recall page' : 'by email',
     atMs,
   };
-  const receipt = { spoolId, to: sender, subject, writtenAtMs: message.atMs, atMs };
+  const receipt = { spoolId, to: sender, subject, sentAtMs: message.atMs, atMs };
   const pendingCopies = new Map<string, readonly OnlineCopy[]>();
   const stopped: string[] = [];
   let isFound = false;
@@ -160,7 +160,7 @@ export function createRecallHandler(
       return message.recipients.some(({ copies }) => copies.some(({ part }) => part)) ? 'part' : 'message';
     } catch (error) {
       if (isUnavailable(error) && !deferred.has(id)) {
-        const receipt = { id, spoolId: id, to: sender, subject: '', writtenAtMs: 0, atMs: ports.nowMs() };
+        const receipt = { id, spoolId: id, to: sender, subject: '', sentAtMs: 0, atMs: ports.nowMs() };
         await sendReceipt(ports, { ...receipt, kind: 'deferred', recipient: '' });
         deferred.add(id);
       }

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Language } from '#domain/kernel/language.ts';
-import { linkToken, openCard } from '#node/partners/webmail/protocol/message-link.ts';
+import { decryptLinkPayload, linkToken } from '#node/partners/webmail/protocol/message-link.ts';
 import {
   type AddressParams,
   SEND_ADDRESS_CODE,
@@ -63,7 +63,7 @@ async function resolveAddressChannel(ports: Ports, { address, message }: Address
   if (message === null) return null;
   const linkKey = await ports.pdfKeys.signInSecret({ purpose: 'links' });
   // The card is the message's metadata, encrypted with the token of its link.
-  const card = openCard(message.card, linkToken(linkKey, message.mailbox, message.item));
+  const card = decryptLinkPayload(message.card, linkToken(linkKey, message.mailbox, message.item));
   const channel =
     card?.grant.mailbox === message.mailbox ? await resolveCodeChannel(ports, card.grant, 'email') : null;
   if (!card || !channel || addressKey(channel.to) !== addressKey(address)) return null;
@@ -77,12 +77,12 @@ async function sendCode(ports: Ports, params: AddressParams, language: Language)
   const { to, subject, grant, account, item } = channel;
   const issued = await issueCode(ports, subject);
   if (issued.kind === 'wait') return;
-  const traced = codeTraceFields(grant, account, item);
-  await emailCode(ports, { to, sender: grant.sender, code: issued.code, language, traced });
+  const traceFields = codeTraceFields(grant, account, item);
+  await emailCode(ports, { to, sender: grant.sender, code: issued.code, language, traceFields });
 }
 
 async function checkCode(ports: Ports, params: AddressParams, code: string): Promise<Verdict> {
   const channel = await resolveAddressChannel(ports, params);
-  if (!channel || (await verifyCode(ports, channel.subject, code)) !== 'right') return { kind: 'wrong' };
+  if (!channel || (await verifyCode(ports, channel.subject, code)) !== 'correct') return { kind: 'wrong' };
   return releaseMailboxKey(ports, channel.account, 'email');
 }

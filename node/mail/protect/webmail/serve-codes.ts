@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
@@ -63,8 +63,8 @@ export const codeHandlers = (ports: CodeHandlerPorts): RequestHandler[] => [
     if (!channel) return { kind: 'failed', ...unknownAccountFlag(ports, grant.mailbox) } as const;
     const issued = await issueCode(ports, channel.subject);
     if (issued.kind === 'wait') return issued;
-    const traced = codeTraceFields(grant, channel.account, item);
-    const message = { to: channel.to, sender: grant.sender, code: issued.code, language, traced };
+    const traceFields = codeTraceFields(grant, channel.account, item);
+    const message = { to: channel.to, sender: grant.sender, code: issued.code, language, traceFields };
     if (method === 'email') {
       await emailCode(ports, message);
       return { kind: 'sent', phone: '' } as const;
@@ -79,7 +79,7 @@ export const codeHandlers = (ports: CodeHandlerPorts): RequestHandler[] => [
     const channel = await resolveCodeChannel(ports, grant, method);
     if (!channel) return { kind: 'expired', ...unknownAccountFlag(ports, grant.mailbox) };
     const kind = await verifyCode(ports, channel.subject, code);
-    return kind === 'right' ? releaseMailboxKey(ports, channel.account, method) : { kind };
+    return kind === 'correct' ? releaseMailboxKey(ports, channel.account, method) : { kind };
   }),
 
   defineHandler(VERIFY_SHORT_PASSWORD, async ({ mailbox, password }) => {
@@ -125,7 +125,7 @@ export async function releaseMailboxKey(
 ): Promise<Verdict> {
   const key = await pdfKeys.webmailPrivateKey({
     stream: accountStream(account),
-    opened: account.opened,
+    createdVersion: account.opened,
     method,
   });
   const verdict = { kind: 'right', key: toBase64Url(key) } as const;
@@ -138,7 +138,7 @@ interface OutgoingCode {
   readonly sender: string;
   readonly code: string;
   readonly language: Language;
-  readonly traced: TracedNotice;
+  readonly traceFields: TracedNotice;
 }
 
 /** An older webmail server does not name the `item`. */
@@ -155,7 +155,7 @@ export const codeTraceFields = (
 
 export const emailCode = (
   ports: CodeHandlerPorts,
-  { to, sender, code, language, traced }: OutgoingCode,
+  { to, sender, code, language, traceFields }: OutgoingCode,
 ): Promise<void> =>
   sendNotice(ports, {
     id: `webmail code ${randomUUID()}`,
@@ -166,20 +166,20 @@ export const emailCode = (
     to,
     signing: 'webmail',
     expiresAtMs: ports.nowMs() + CODE_VALID_MINUTES * MINUTE_MS,
-    traced,
+    traceFields,
     content: codeNotice(language, { site: 'message', code, minutes: CODE_VALID_MINUTES }),
   });
 
 async function sendCodeBySms(
   { models, sms }: CodeHandlerPorts,
-  { to, sender, code, language, traced }: OutgoingCode,
+  { to, sender, code, language, traceFields }: OutgoingCode,
 ): Promise<boolean> {
-  const { organisation } = getDomainBranding(models, domainOf(sender).toLowerCase(), language);
+  const { organisation } = getDomainBranding(models, getDomain(sender).toLowerCase(), language);
   const host = URL.parse(getWebmailUrl(models, sender) ?? '')?.hostname ?? '';
   const result = await sms.sendSms({
     to,
     text: formatCodeSms(language, { code, organisation, host }),
-    traced,
+    traceFields,
   });
   return mayHaveBeenSent(result);
 }

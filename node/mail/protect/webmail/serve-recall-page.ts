@@ -2,7 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { getFinalResult, type MessageStatus } from '#domain/partners/webmail/message-status.ts';
 import {
@@ -74,7 +74,7 @@ async function respond(
   const remainingMs = copies.length === 0 ? 0 : latestExpiry(ports, message.atMs, copies) - ports.nowMs();
   return {
     kind: 'message',
-    domain: domainOf(sender),
+    domain: getDomain(sender),
     subject,
     sentAtMs: message.atMs,
     hasFailed,

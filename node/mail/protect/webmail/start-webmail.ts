@@ -1,18 +1,18 @@
 /** Starts the webmail tasks of `protect`: publishing the servers to `send`, and importing what they return. */
 
-import { createSecondCopy } from '#node/cluster/shadow/clients/second-copy.ts';
+import { createSpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
 import { createContactCodes } from '#node/mail/protect/contact/contact-codes.ts';
 import { manageUploadLink, type UploadLinkPorts } from '#node/mail/protect/contact/upload-links.ts';
-import { createMessageAdmission, openPass } from '#node/mail/protect/contact/visitor-passes.ts';
+import { createMessageAdmission, verifyVisitorPass } from '#node/mail/protect/contact/visitor-passes.ts';
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
-import { createSystemMailWriter, type FinishSystemMail } from '#node/mail/protect/notices/system-mail.ts';
+import { createSystemMailWriter, type SystemMailSigner } from '#node/mail/protect/notices/system-mail.ts';
 import { openPartnerSpool } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
 import {
   ADMIT_MESSAGE,
   CHECK_CONTACT_CODE,
   MANAGE_UPLOAD_LINK,
-  OPEN_PASS,
   SEND_CONTACT_CODE,
+  VERIFY_VISITOR_PASS,
 } from '#node/partners/webmail/protocol/visitor-requests.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
@@ -24,8 +24,8 @@ import type { Journal } from '#node/storage/trace/journal.ts';
 import type { SentMessages } from '#node/storage/trace/sent-messages.ts';
 import type { Sms } from '../sms/sms.ts';
 import { createNotificationHandler } from './apply-notification.ts';
+import type { PasswordDeliveryPorts } from './deliver-password.ts';
 import { forgottenPasswordHandlers } from './forgotten-password.ts';
-import type { HandOverPorts } from './hand-over-password.ts';
 import { startSubmissionImport } from './import-submissions.ts';
 import { pdfMailboxHandlers } from './pdf-mailboxes.ts';
 import { webmailServersJob } from './publish-webmail.ts';
@@ -34,7 +34,7 @@ import { codeHandlers } from './serve-codes.ts';
 import { recallPageHandler } from './serve-recall-page.ts';
 import { defineHandler, type RequestHandler, serveRequests } from './serve-requests.ts';
 
-interface Deps extends ProtectContext, Pick<HandOverPorts, 'fetch' | 'outbox'> {
+interface Deps extends ProtectContext, Pick<PasswordDeliveryPorts, 'fetch' | 'outbox'> {
   readonly ledger: LedgerPort;
   readonly keys: KeysPort;
   readonly pdfKeys: PdfKeysPort;
@@ -42,7 +42,7 @@ interface Deps extends ProtectContext, Pick<HandOverPorts, 'fetch' | 'outbox'> {
   readonly sentMessages: SentMessages;
   readonly sms: Sms;
   /** Signs the messages that the gateway generates. */
-  readonly finish: FinishSystemMail;
+  readonly signSystemMail: SystemMailSigner;
 }
 
 export async function startWebmail(deps: Deps): Promise<RunningProcess> {
@@ -53,10 +53,10 @@ export async function startWebmail(deps: Deps): Promise<RunningProcess> {
     spare: layout.webmailSpare,
     contentLabel: 'webmail messages',
   });
-  const secondCopy = createSecondCopy(layout, node, log);
+  const replicator = createSpoolReplicator(layout, node, log);
   const ports = { ...deps, write: createSystemMailWriter(deps) };
   const handleNotification = createNotificationHandler(ports);
-  const stopImport = startSubmissionImport({ ...ports, spool, secondCopy, handleNotification });
+  const stopImport = startSubmissionImport({ ...ports, spool, replicator, handleNotification });
   const stopServing = serveRequests(ports, [
     recallPageHandler(ports),
     ...codeHandlers(ports),
@@ -66,7 +66,7 @@ export async function startWebmail(deps: Deps): Promise<RunningProcess> {
     ...visitorHandlers(ports),
   ]);
   const shutdown = new ShutdownStack();
-  for (const resource of [secondCopy, spool, stopImport, stopServing, publishing]) shutdown.add(resource);
+  for (const resource of [replicator, spool, stopImport, stopServing, publishing]) shutdown.add(resource);
   return shutdown;
 }
 
@@ -76,7 +76,7 @@ function visitorHandlers(ports: UploadLinkPorts): RequestHandler[] {
   return [
     defineHandler(SEND_CONTACT_CODE, codes.send),
     defineHandler(CHECK_CONTACT_CODE, codes.check),
-    defineHandler(OPEN_PASS, ({ pass }) => openPass(ports, pass)),
+    defineHandler(VERIFY_VISITOR_PASS, ({ pass }) => verifyVisitorPass(ports, pass)),
     defineHandler(ADMIT_MESSAGE, createMessageAdmission(ports)),
     defineHandler(MANAGE_UPLOAD_LINK, (params) => manageUploadLink(ports, params)),
   ];

@@ -5,7 +5,7 @@
 
 import { READER_STARVED } from '#node/formats/inspection/port.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
-import { KEY_IN_NO_TOKEN_MESSAGE } from '#node/pki/keys/keys-error.ts';
+import { KEY_NOT_IN_HSM_MESSAGE } from '#node/pki/keys/keys-error.ts';
 import { READ_ONLY_CODES } from '#node/storage/ledger/execute.ts';
 
 /** The rule requires a time stamp and no TSA provides one (node/mail/protect/pipeline/protect/smime.ts). */
@@ -71,7 +71,7 @@ export function classifyFault(code: string | undefined): Fault {
  * inspect, bounce or delete the message.
  */
 export const mayBePermanent = ({ message, code }: Error & { readonly code?: string }): boolean =>
-  code === 'unavailable' && (message.endsWith(KEY_IN_NO_TOKEN_MESSAGE) || message === READER_STARVED);
+  code === 'unavailable' && (message.endsWith(KEY_NOT_IN_HSM_MESSAGE) || message === READER_STARVED);
 
 /** The deferral reason shown to operators. Messages that wait for the same thing get the same text. */
 export function waitReason({ name, message, code }: Error & { readonly code?: string }): string {

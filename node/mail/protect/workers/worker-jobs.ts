@@ -39,7 +39,7 @@ export function serveJobs<Job, Report, Port = unknown>(
           if (fault === 'message') post({ failed: job, reason });
           else
             post({
-              later: job,
+              deferred: job,
               reason,
               isUncertain: fault === 'uncertain',
               mayBePermanent: mayBePermanent(error),

@@ -41,7 +41,7 @@ export type JobResult<R> =
   | { readonly kind: 'done'; readonly report: R }
   /** A dependency (keys, ledger, disk) is unavailable, so the job is to be retried. */
   | {
-      readonly kind: 'later';
+      readonly kind: 'deferred';
       readonly reason: string;
       /** The message may be at fault after all, so retries are limited. */
       readonly isUncertain: boolean;
@@ -60,9 +60,9 @@ export interface WorkerPool<J, R> {
   run(job: J, mode: RunMode): Promise<JobResult<R>>;
   /** The number of running jobs. */
   readonly runningJobs: number;
-  /** Stops starting jobs. Queued ones end as `later`; running ones continue. */
+  /** Stops starting jobs. Queued ones end as `deferred`; running ones continue. */
   drain(): void;
-  /** Ends a queued job as `later`. */
+  /** Ends a queued job as `deferred`. */
   dequeue(matches: (job: J) => boolean): void;
   stop(): Promise<void>;
 }
@@ -71,7 +71,7 @@ export interface WorkerPool<J, R> {
 export type FromWorker =
   | { done: number; report: unknown }
   | { call: number; method: string; params: unknown }
-  | { later: number; reason: string; isUncertain: boolean; mayBePermanent?: boolean }
+  | { deferred: number; reason: string; isUncertain: boolean; mayBePermanent?: boolean }
   | { failed: number; reason: string };
 /** Main thread to worker. */
 export type ToWorker =
@@ -134,7 +134,7 @@ export function createWorkerPool<J, R, Port = unknown>(
     worker.on('error', (error) => {
       const reason = error.message;
       result = isModuleMissing(error)
-        ? { kind: 'later', reason, isUncertain: false }
+        ? { kind: 'deferred', reason, isUncertain: false }
         : { kind: 'crashed', reason };
     });
     worker.on('exit', () => {
@@ -153,10 +153,10 @@ export function createWorkerPool<J, R, Port = unknown>(
         ({ code, message: text }: Error & { code?: string }) =>
           post({ response: message.call, error: { code, text } }),
       );
-    } else if ('later' in message) {
-      const { later, reason, isUncertain, mayBePermanent } = message;
-      slot.jobs.get(later)?.({
-        kind: 'later',
+    } else if ('deferred' in message) {
+      const { deferred, reason, isUncertain, mayBePermanent } = message;
+      slot.jobs.get(deferred)?.({
+        kind: 'deferred',
         reason,
         isUncertain,
         ...(mayBePermanent && { mayBePermanent }),
@@ -243,7 +243,7 @@ export function createWorkerPool<J, R, Port = unknown>(
   async function run(job: J, mode: RunMode): Promise<JobResult<R>> {
     const size = options.isSmall?.(job) ? 'small' : 'large';
     const slot = await acquireSlot(job, mode, size);
-    if (!slot || stopped) return { kind: 'later', reason: 'stopping', isUncertain: false };
+    if (!slot || stopped) return { kind: 'deferred', reason: 'stopping', isUncertain: false };
     runningJobs += 1;
     const leave = options.onEnter?.(job);
     const result = await runInSlot(slot, job);

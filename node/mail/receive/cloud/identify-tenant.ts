@@ -125,10 +125,10 @@ export interface CloudConnection {
 
 type Peer = Pick<SessionInfo, 'peerAddress' | 'tls' | 'clientCertificate'>;
 
-/** `doubtful`: the address matches but the other checks fail, which an operator should know. */
+/** `unverified`: the address matches but the other checks fail, which an operator should know. */
 export type CloudRecognition =
   | { readonly kind: 'cloud'; readonly connection: CloudConnection }
-  | { readonly kind: 'doubtful'; readonly server: string; readonly problem: string }
+  | { readonly kind: 'unverified'; readonly server: string; readonly problem: string }
   | { readonly kind: 'none' };
 
 /**
@@ -148,7 +148,7 @@ export function recogniseCloud(peers: readonly CloudPeer[], session: Peer): Clou
   const verified = candidates.filter(({ kind }) => connectionProblem(kind, session) === null);
   if (verified.length > 0)
     return { kind: 'cloud', connection: { peers: verified, isUnverified: verifiedPeers.length === 0 } };
-  return { kind: 'doubtful', server: first.name, problem: connectionProblem(first.kind, session) ?? '' };
+  return { kind: 'unverified', server: first.name, problem: connectionProblem(first.kind, session) ?? '' };
 }
 
 function connectionProblem(kind: CloudPeer['kind'], { tls, clientCertificate }: Peer): string | null {

@@ -58,7 +58,7 @@ export function parseDeviceActivity(text: string | null): DeviceActivity | null 
 export interface DeviceActivityLog {
   /** The address of its last accepted submission; null if there was none. */
   lastPeer(device: string): string | null;
-  recordSubmission(device: string, peer: string, by: string): void;
+  recordSubmission(device: string, peer: string, authMethod: string): void;
   /** Records a rejection. `why` is its reason. */
   recordRejection(rejection: {
     peer: string;
@@ -85,8 +85,8 @@ export function openDeviceActivity(path: string, log: Log): DeviceActivityLog {
   };
   return {
     lastPeer: (device) => activity.devices[device]?.peer ?? null,
-    recordSubmission(device, peer, by) {
-      activity.devices[device] = { atMs: Date.now(), peer, by };
+    recordSubmission(device, peer, authMethod) {
+      activity.devices[device] = { atMs: Date.now(), peer, by: authMethod };
       scheduleWrite();
     },
     recordRejection(rejection) {

@@ -24,8 +24,8 @@ const RUNNING_MAX = 2; // Hashing shares the thread pool with syncing messages t
 const WAITING_MAX = 100; // A few hundred milliseconds of work. A flood of guesses gets a temporary failure.
 const CACHE_ENTRIES_MAX = 5000;
 
-/** `wait`: throttled, so the password was not checked. */
-export type AuthOutcome = RegisteredDevice | 'wrong' | 'wait';
+/** `throttled`: the password was not checked. */
+export type AuthOutcome = RegisteredDevice | 'wrong' | 'throttled';
 
 /** The parameters that SCRAM sends before the client has authenticated. */
 export interface ScramParameters {
@@ -106,7 +106,7 @@ export function createPasswordCheck(
       const pendingCheck = digest && inFlight.get(digest);
       if (pendingCheck) return pendingCheck;
       if (pending >= RUNNING_MAX + WAITING_MAX || lockout.attempt(...lockoutKeys(name, peer), Date.now()) > 0)
-        return 'wait';
+        return 'throttled';
       const checking = verify(device, verifiers, password, peer);
       if (digest) inFlight.set(digest, checking);
       return checking.finally(() => {
@@ -124,7 +124,7 @@ export function createPasswordCheck(
       const device = devices.findByName(name, peer);
       const isCorrect = device !== null && validVerifiers(device).some(matches);
       if (isCorrect && successes.has(cacheKey(device, peer, ''))) return device;
-      if (lockout.attempt(...lockoutKeys(name, peer), Date.now()) > 0) return 'wait';
+      if (lockout.attempt(...lockoutKeys(name, peer), Date.now()) > 0) return 'throttled';
       return isCorrect ? recordSuccess(device, peer, '') : 'wrong';
     },
   };

@@ -27,7 +27,7 @@ export interface Attempt {
   /** The destination that was unreachable, and until when it is suspended. */
   unreachable: { readonly key: string; readonly untilMs: number } | null;
   /** The reason for the last deferral. */
-  lastAnswer: string;
+  lastReply: string;
   unreadable: boolean;
   /** At least one recipient got a result in this attempt. */
   hasResult: boolean;
@@ -57,7 +57,7 @@ export function newAttempt(header: QueueHeader, previous: QueuedState | null, li
     delayNotified: previous?.delayTold ?? false, // legacy name
     openJobs: 0,
     unreachable: null,
-    lastAnswer: previous?.lastAnswer ?? '',
+    lastReply: previous?.lastAnswer ?? '',
     unreadable: false,
     hasResult: false,
     unbounceable: new Set(),
@@ -82,13 +82,13 @@ export function recipientAt(attempt: Attempt, index: number): EnvelopeRecipient 
   return attempt.header.envelope.recipients[index] as EnvelopeRecipient;
 }
 
-const STATES = { accepted: 'delivered', refused: 'failed', later: 'waiting' } as const;
+const STATES = { accepted: 'delivered', refused: 'failed', deferred: 'waiting' } as const;
 
 export function recordResult(attempt: Attempt, index: number, result: DeliveryResult): void {
   const { outcome, text, nextHop } = result;
   const { address } = recipientAt(attempt, index);
   attempt.recipients[index] = { address, state: STATES[outcome], answer: text, ...(nextHop && { nextHop }) };
-  if (outcome === 'later') attempt.lastAnswer = text;
+  if (outcome === 'deferred') attempt.lastReply = text;
 }
 
 /** The journal record after the attempt. */
@@ -118,7 +118,7 @@ export function toFinalState(
     delayTold: change.delayNotified, // Whether the sender has had a delay notification (legacy name).
     unreachable: attempt.unreachable?.key ?? null,
     recipients: attempt.recipients,
-    lastAnswer: attempt.lastAnswer,
+    lastAnswer: attempt.lastReply,
     ...(relatedIds.length > 0 && { asksFor: relatedIds }),
     ...(attempt.cancellations.length > 0 && { cancellations: attempt.cancellations }),
   };

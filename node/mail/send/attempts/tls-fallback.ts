@@ -27,7 +27,7 @@ export async function fallBack(
   result: DeliveryResult,
 ): Promise<boolean> {
   const { queueId, spoolId, createdAtMs } = attempt.header;
-  if (result.outcome !== 'later' || isCancelledOrHeld(attempt)) return false;
+  if (result.outcome !== 'deferred' || isCancelledOrHeld(attempt)) return false;
   if (!result.isUnverified && now() - createdAtMs < fallbackAfterMs) return false;
   const request = {
     queueId,

@@ -38,22 +38,22 @@ export async function transmitMessage(
   let remaining = recipients.map((_, position) => position);
   // Do not reconnect immediately if a new connection delivered nothing.
   let mayReconnect = !isNewConnection;
-  if (needsContentScan(message.header.envelope, connection.offer)) await message.scan();
+  if (needsContentScan(message.header.envelope, connection.capabilities)) await message.scan();
   while (remaining.length > 0) {
     if (!connection.usable) {
       if (mayReconnect) return 'reconnect';
       await settle(
         remaining,
-        repeatForEach(remaining, localResult('later', '4.4.2', 'lost connection')),
+        repeatForEach(remaining, localResult('deferred', '4.4.2', 'lost connection')),
         false,
       );
       break;
     }
     const batch = remaining.slice(0, RECIPIENTS_PER_TRANSACTION);
     const batchRecipients = batch.map((position) => recipients[position] as EnvelopeRecipient);
-    const { results, end } = await transmitBatch(connection, message, batchRecipients);
-    if (end === 'unreadable') return end;
-    if (end === 'lost-unused' && mayReconnect) return 'reconnect';
+    const { results, termination } = await transmitBatch(connection, message, batchRecipients);
+    if (termination === 'unreadable') return termination;
+    if (termination === 'lost-before-data' && mayReconnect) return 'reconnect';
     mayReconnect = results.some(({ outcome }) => outcome === 'accepted');
     const needsRetry = mayReconnect ? results.map(needsNewTransaction) : [];
     const settled = batch.flatMap((_, index) => (needsRetry[index] ? [] : [index]));
@@ -76,7 +76,7 @@ function repeatForEach<T>(list: readonly unknown[], value: T): T[] {
  * 452 without an enhanced code, and Google accepts only one domain per transaction.
  */
 function needsNewTransaction({ outcome, status, text }: DeliveryResult): boolean {
-  if (outcome !== 'later') return false;
+  if (outcome !== 'deferred') return false;
   return status === '4.5.3' || /^452[ -](?!4\.\d)/.test(text) || /multiple destination domains/i.test(text);
 }
 
@@ -85,23 +85,23 @@ async function transmitBatch(
   message: QueuedMessage,
   batch: readonly EnvelopeRecipient[],
 ): Promise<TransactionResult> {
-  const rejections = batch.map(({ address }) => checkSendableAddress(address, connection.offer));
+  const rejections = batch.map(({ address }) => checkSendableAddress(address, connection.capabilities));
   const sendable = batch.filter((_, index) => rejections[index] === null);
   /** `results` covers only the sendable recipients, in order. */
   const expandToBatch = (results: readonly DeliveryResult[]): DeliveryResult[] => {
     let next = 0;
     return rejections.map((rejection) => rejection ?? (results[next++] as DeliveryResult));
   };
-  if (sendable.length === 0) return { results: expandToBatch([]), end: 'replied' };
+  if (sendable.length === 0) return { results: expandToBatch([]), termination: 'replied' };
   const transmission = nullIfDamaged(() =>
-    planTransmission(message.header.envelope, sendable, message.facts, connection.offer),
+    planTransmission(message.header.envelope, sendable, message.contentInfo, connection.capabilities),
   );
-  if (transmission === null) return { results: [], end: 'unreadable' };
+  if (transmission === null) return { results: [], termination: 'unreadable' };
   if ('outcome' in transmission)
-    return { results: expandToBatch(repeatForEach(sendable, transmission)), end: 'replied' };
+    return { results: expandToBatch(repeatForEach(sendable, transmission)), termination: 'replied' };
   const sizeBytes = message.contentSize(transmission);
   const delivered = await connection.deliver(transmission, message.content(transmission), sizeBytes);
-  return { results: expandToBatch(delivered.results), end: delivered.end };
+  return { results: expandToBatch(delivered.results), termination: delivered.termination };
 }
 
 /** Returns null if the queue file turns out to be damaged. */

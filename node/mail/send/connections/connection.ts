@@ -62,8 +62,8 @@ export interface Connection {
   /** The server's certificate and the TLSA record that vouches for it. Only for messages that are bound to verified TLS. */
   readonly evidence?: string;
   /** Null if the certificate would satisfy a `verified` route, or if there is none. */
-  readonly certificateFault: string | null;
-  readonly offer: NextHopCapabilities;
+  readonly certificateError: string | null;
+  readonly capabilities: NextHopCapabilities;
   readonly usable: boolean;
   /** The number of messages sent so far. */
   readonly sentCount: number;
@@ -108,7 +108,7 @@ export async function openConnection(
       socket: dialled.socket,
       hostname: dialled.hostname,
       port: dialled.port,
-      ownName: settings.hostname,
+      heloName: settings.hostname,
       isFromDns: spec.target.kind === 'mx',
       tls: TLS_MODE_BY_LEVEL[level],
       timeouts,
@@ -195,14 +195,14 @@ async function authenticate(session: SmtpSession, spec: DestinationSpec): Promis
 
 function toStartFailureResult(error: unknown): DeliveryResult {
   const { message } = error as Error;
-  if (!(error instanceof SessionError)) return localResult('later', '4.4.2', message);
-  if (error.code === LOOPS_BACK) return localResult('later', '4.4.6', message);
+  if (!(error instanceof SessionError)) return localResult('deferred', '4.4.2', message);
+  if (error.code === LOOPS_BACK) return localResult('deferred', '4.4.6', message);
   if (error.reply !== null) {
     const result = parseReplyResult(error.reply, false);
     // A 554 greeting (RFC 5321 §3.1) concerns the server, not the message, so it only defers.
-    return { ...result, outcome: 'later', status: result.status.replace(/^[25]/, '4') };
+    return { ...result, outcome: 'deferred', status: result.status.replace(/^[25]/, '4') };
   }
-  return localResult('later', error.kind === 'tls' ? '4.7.5' : '4.4.2', message);
+  return localResult('deferred', error.kind === 'tls' ? '4.7.5' : '4.4.2', message);
 }
 
 const formatNextHop = ({ hostname, address, port }: DialedConnection): string =>
@@ -214,7 +214,7 @@ function deferIfTlsRequired(result: DeliveryResult): DeliveryResult {
   const mentionsTls =
     stage !== 'data' && /(?:^|\s)(?:STARTTLS|TLS|SSL|encrypt(?:ed|ion))(?![\w.-]*@)\b/i.test(text);
   const wantsTls = outcome === 'refused' && remote && (text.startsWith('530') || mentionsTls);
-  return wantsTls ? { ...result, outcome: 'later', status: '4.7.5' } : result;
+  return wantsTls ? { ...result, outcome: 'deferred', status: '4.7.5' } : result;
 }
 
 /** `isFallback`: the server offers STARTTLS, but rejected the command or failed the handshake. */
@@ -238,8 +238,8 @@ function wrapSession(
     nextHop: formatNextHop(dialled),
     tls: describeTls(session),
     proof: describeTls(session) === null ? null : authenticatedBy,
-    certificateFault: getCertificateError(session),
-    offer: {
+    certificateError: getCertificateError(session),
+    capabilities: {
       dsn: offers('DSN'),
       eightBitMime: offers('8BITMIME'),
       binaryMime: offers('BINARYMIME') && offers('CHUNKING'),

@@ -63,7 +63,7 @@ export interface ConnectedServer {
 
 export interface Connector {
   /** `failedBefore`: a waiting message was deferred by a failed handshake. Rejects with `DialError`. */
-  connect(avoid: readonly string[], failedBefore: () => boolean): Promise<ConnectedServer>;
+  connect(excludedServers: readonly string[], failedBefore: () => boolean): Promise<ConnectedServer>;
   /** There is no failed handshake to remember. */
   readonly isIdle: boolean;
 }
@@ -117,7 +117,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
 
   /** Tries the servers in turn. Those in `plainTextServers` are tried without TLS, unless their domain requires it. */
   async function search(
-    avoid: readonly string[],
+    excludedServers: readonly string[],
     plainTextServers: readonly string[],
   ): Promise<ConnectedServer | { error: DialError; failed: FailedServer[] }> {
     const failed: FailedServer[] = [];
@@ -126,7 +126,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
     while (failed.length < FAILED_SERVERS_MAX) {
       const options = {
         connectTimeoutMs: connectionSettings.connectTimeoutMs,
-        avoid: [...avoid, ...failed.map(({ server }) => server)],
+        excludedServers: [...excludedServers, ...failed.map(({ server }) => server)],
       };
       const dialled = await ports.dial(spec, options).catch((error: unknown) => {
         // 4.7.5: the domain's policy allows none of its servers.
@@ -169,23 +169,23 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       // A password is never sent in plain text.
       const mayFallBack = isOptional && connection.isTlsFailure && spec.user === null;
       const isUnverified =
-        spec.requiredTlsLevel && error.result.outcome === 'later' && isTlsFault(connection);
+        spec.requiredTlsLevel && error.result.outcome === 'deferred' && isTlsRelatedError(connection);
       failed.push({ server, error: isUnverified ? unverifiedError(error.result) : error, mayFallBack });
     }
     // Report a failed handshake first, because the next attempt must know of it, and then any temporary failure.
     const reportedFailure =
       failed.find(({ mayFallBack }) => mayFallBack) ??
-      failed.findLast(({ error }) => error.result.outcome === 'later' && !error.result.isUnverified) ??
+      failed.findLast(({ error }) => error.result.outcome === 'deferred' && !error.result.isUnverified) ??
       (failed.at(-1) as FailedServer);
     return { error: reportedFailure.error, failed };
   }
 
   return {
-    async connect(avoid, failedBefore) {
-      if (spec.deferralReason) throw new DialError(localResult('later', '4.3.5', spec.deferralReason));
+    async connect(excludedServers, failedBefore) {
+      if (spec.deferralReason) throw new DialError(localResult('deferred', '4.3.5', spec.deferralReason));
       if (spec.isUnverifiable)
         throw unverifiedError({ text: 'the route has changed, and is not approved for the TLS method' });
-      const first = await search(avoid, []);
+      const first = await search(excludedServers, []);
       if ('connection' in first) return first;
       const plainTextServers = first.failed
         .filter(({ server, mayFallBack }) => mayFallBack && (recordFailedHandshake(server) || failedBefore()))
@@ -198,7 +198,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       const others = first.failed
         .map(({ server }) => server)
         .filter((server) => !plainTextServers.includes(server));
-      const second = await search([...avoid, ...others], plainTextServers);
+      const second = await search([...excludedServers, ...others], plainTextServers);
       if ('connection' in second) return second;
       throw second.error;
     },
@@ -219,20 +219,25 @@ interface FailedServer {
 const needsClassicRetry = (code: string, keyExchange: KeyExchange): boolean =>
   code === LARGE_HELLO_FAILED && keyExchange === 'hybrid';
 
-const isTlsFault = ({ isTlsFailure, code }: ConnectionError): boolean => isTlsFailure || code === NO_STARTTLS;
+const isTlsRelatedError = ({ isTlsFailure, code }: ConnectionError): boolean =>
+  isTlsFailure || code === NO_STARTTLS;
 
 const unverifiedError = ({ text, nextHop }: Pick<DeliveryResult, 'text' | 'nextHop'>): DialError =>
-  new DialError({ ...localResult('later', '4.7.5', text), ...(nextHop && { nextHop }), isUnverified: true });
+  new DialError({
+    ...localResult('deferred', '4.7.5', text),
+    ...(nextHop && { nextHop }),
+    isUnverified: true,
+  });
 
 /** Adds the domain's policy to the text of a TLS failure that it caused. */
 function withPolicyHint(error: ConnectionError, { kind }: TlsRequirement): DialError {
-  if (kind === 'none' || !isTlsFault(error)) return error;
+  if (kind === 'none' || !isTlsRelatedError(error)) return error;
   return new DialError({ ...error.result, text: `${error.result.text} (${REQUIRED_BY[kind]})` });
 }
 
 /** Once all servers have failed, the message bounces, because REQUIRETLS would apply to later attempts too. */
 function requireTlsFailure(error: ConnectionError): DialError {
-  if (!isTlsFault(error)) return error;
+  if (!isTlsRelatedError(error)) return error;
   const text = `the sender requested REQUIRETLS, which the next hop cannot provide: ${error.result.text}`;
   return new DialError(localResult('refused', '5.7.30', text));
 }
@@ -244,13 +249,20 @@ function requireTlsFailure(error: ConnectionError): DialError {
 export function createSessionRecorder(statistics: Pick<TlsStatistics, 'record'>): RecordTlsSession {
   return ({ target, ignoresTlsPolicy }, { requirement, hostname, address, sourceAddress = '' }, outcome) => {
     if (target.kind !== 'mx' || ignoresTlsPolicy) return;
-    const fault =
+    const failureCode =
       outcome instanceof ConnectionError
         ? errorFailureCode(outcome)
         : connectionFailureCode(outcome, requirement, hostname);
     const host = hostname.toLowerCase();
-    if (fault !== 'network')
-      statistics.record({ domain: target.domain, requirement, host, address, from: sourceAddress, fault });
+    if (failureCode !== 'network')
+      statistics.record({
+        domain: target.domain,
+        requirement,
+        host,
+        address,
+        from: sourceAddress,
+        failureCode,
+      });
   };
 }
 
@@ -262,12 +274,12 @@ function errorFailureCode({ isTlsFailure, code }: ConnectionError): string {
 
 /** Returns null if the connection meets the domain's policy. In testing mode, the message is delivered despite a failure. */
 function connectionFailureCode(
-  { tls, certificateFault }: Connection,
+  { tls, certificateError }: Connection,
   requirement: TlsRequirement,
   host: string,
 ): string | null {
   if (tls === null) return NO_STARTTLS;
   if (requirement.kind === 'dane' && requirement.usable.length === 0) return TLSA_UNUSABLE;
   if (requirement.kind !== 'mta-sts' || requirement.policy.mode !== 'testing') return null;
-  return isAllowedMx(requirement.policy, host) ? certificateFault : NOT_IN_POLICY;
+  return isAllowedMx(requirement.policy, host) ? certificateError : NOT_IN_POLICY;
 }

@@ -52,8 +52,8 @@ export interface MxResolver {
   /** Null if no validating resolver is configured, which disables DANE. */
   readonly dns: SecureDns | null;
   readonly ignoresDane?: boolean;
-  /** Called if no MX host meets the domain's policy. `fault` is a code from node/mail/smtp-client/tls/tls-failure.ts. */
-  readonly onNoHostAllowed?: (domain: string, requirement: TlsRequirement, fault: string) => void;
+  /** Called if no MX host meets the domain's policy. `failureCode` is a code from node/mail/smtp-client/tls/tls-failure.ts. */
+  readonly onNoHostAllowed?: (domain: string, requirement: TlsRequirement, failureCode: string) => void;
 }
 
 /** Three tries with doubling timeouts, so that unresponsive DNS costs 30 seconds rather than minutes. */
@@ -86,9 +86,9 @@ function adaptResolver({ target, ignoresTlsPolicy }: DestinationSpec, mx: MxReso
 
 /** A domain named in the mailer table is expected to exist, so its failures are temporary. */
 function asTemporary(error: unknown): unknown {
-  if (!(error instanceof DialError) || error.result.outcome === 'later') return error;
+  if (!(error instanceof DialError) || error.result.outcome === 'deferred') return error;
   const { status, text } = error.result;
-  return new DialError(localResult('later', status.replace(/^5/, '4'), text));
+  return new DialError(localResult('deferred', status.replace(/^5/, '4'), text));
 }
 
 /** The properties that mx-connect adds to its errors. */
@@ -117,7 +117,7 @@ async function dialMx(
       target: domain,
       port,
       maxConnectTime: options.connectTimeoutMs,
-      ignoreMXHosts: options.avoid.flatMap((server) => {
+      ignoreMXHosts: options.excludedServers.flatMap((server) => {
         const address = server.slice(1, server.lastIndexOf(']'));
         return server === formatServer({ address, port }) ? [address] : [];
       }),
@@ -139,7 +139,7 @@ async function dialMx(
       port: connection.port,
       sourceAddress: socket.localAddress,
       requirement,
-      hasOtherServers: records.addresses > 1,
+      hasOtherServers: records.addressCount > 1,
     };
   } catch (error) {
     const { code } = error as MxError;
@@ -147,7 +147,7 @@ async function dialMx(
       mx.onNoHostAllowed?.(domain, records.policyRequirement, code);
     if (code === 'ENOTFOUND' && records.hasExcluded)
       throw new DialError(
-        localResult('later', '4.4.4', `${domain}: send.ipVersions excludes all its addresses`),
+        localResult('deferred', '4.4.4', `${domain}: send.ipVersions excludes all its addresses`),
       );
     throw new DialError(toMxErrorResult(domain, error as MxError, records.hasFailed || records.hasExcluded));
   }
@@ -155,13 +155,17 @@ async function dialMx(
 
 function toMxErrorResult(domain: string, error: MxError, isIncomplete: boolean): DeliveryResult {
   if (error.code === 'ENULLMX') return localResult('refused', '5.1.10', `${domain} accepts no mail`); // RFC 7505 §4.2
-  if (error.code === LOOPS_BACK) return localResult('later', '4.4.6', LOOP_TEXT);
+  if (error.code === LOOPS_BACK) return localResult('deferred', '4.4.6', LOOP_TEXT);
   if (error.code === NOT_IN_POLICY) {
-    return localResult('later', '4.7.5', `the MTA-STS policy of ${domain} allows none of its mail servers`);
+    return localResult(
+      'deferred',
+      '4.7.5',
+      `the MTA-STS policy of ${domain} allows none of its mail servers`,
+    );
   }
   if (error.code === NO_TLSA) {
     const text = `the DANE lookup for the mail servers of ${domain} failed: ${error.detail}`;
-    return localResult('later', '4.7.5', text);
+    return localResult('deferred', '4.7.5', text);
   }
   if (error.category === 'dns' && error.temporary !== true && !isIncomplete) {
     if (error.code === 'ENOTFOUND') {
@@ -170,7 +174,7 @@ function toMxErrorResult(domain: string, error: MxError, isIncomplete: boolean):
     // Loopback, private, multicast and similar addresses can never work.
     if (error.code === 'InvalidIpAddress') return localResult('refused', '5.1.2', error.message);
   }
-  return localResult('later', error.category === 'dns' ? '4.4.3' : '4.4.1', error.detail ?? error.message);
+  return localResult('deferred', error.category === 'dns' ? '4.4.3' : '4.4.1', error.detail ?? error.message);
 }
 
 interface Hop {
@@ -210,7 +214,7 @@ function dialWithFailover(dial: Dial, now: () => number): Dial {
       } catch (error) {
         if (!(error instanceof DialError)) throw error;
         // A host that is only being avoided is not down.
-        if (options.avoid.length === 0) backOffUntilMs.set(hopKey(hop), now() + BACKOFF_MS);
+        if (options.excludedServers.length === 0) backOffUntilMs.set(hopKey(hop), now() + BACKOFF_MS);
         // A temporary failure of any host takes precedence over permanent ones.
         if (lastError === null || lastError.result.outcome === 'refused') lastError = error;
       }
@@ -238,7 +242,7 @@ export function createInternetDialler(
   const txt = async (name: string): Promise<string[][]> =>
     dns === null ? resolveTxt(name) : ((await dns(name, 'TXT')).records as string[][]);
   const policies = settings.send.mtaSts
-    ? createStsPolicies({ txt, get, path, now, log, onFault: statistics.recordPolicyFailure })
+    ? createStsPolicies({ txt, get, path, now, log, onFetchFailure: statistics.recordPolicyFailure })
     : null;
   const run = (): unknown => policies?.renew();
   // The cluster's virtual addresses count as our own: delivering to one would cause a loop.
@@ -256,8 +260,8 @@ export function createInternetDialler(
     ownHost: { names: gatewayNames(settings), addresses: () => [...listOwnAddresses(), ...virtualAddresses] },
     dns,
     policies,
-    onNoHostAllowed: (domain, requirement, fault) =>
-      statistics.record({ domain, requirement, host: '', address: '', fault }),
+    onNoHostAllowed: (domain, requirement, failureCode) =>
+      statistics.record({ domain, requirement, host: '', address: '', failureCode }),
   };
   return { dial: dialWithFailover(createDial(resolver, settings.send), now), stop };
 }

@@ -26,7 +26,7 @@ export interface MxRecords {
   /** Addresses were left out because of their IP version. */
   readonly hasExcluded: boolean;
   /** The number of distinct addresses found. */
-  readonly addresses: number;
+  readonly addressCount: number;
   /** The TLS requirement for one of the domain's hosts; null if it was never determined, so the host must not be used. */
   getRequirement(host: string): TlsRequirement | null;
   /** The requirement for hosts without DANE. */
@@ -149,7 +149,7 @@ export function createMxRecords(
     get hasExcluded() {
       return hasExcluded;
     },
-    get addresses() {
+    get addressCount() {
       return usable.size;
     },
     // An address literal is not looked up.

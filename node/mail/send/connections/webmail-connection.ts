@@ -43,7 +43,11 @@ export async function openWebmailConnection(
 ): Promise<Connection> {
   const socket = await upgradeToPinnedTls(dialled.socket, tls, settings.idleTimeoutMs).catch(
     (error: Error) => {
-      throw new ConnectionError(localResult('later', '4.7.5', `webmail server: ${error.message}`), true, '');
+      throw new ConnectionError(
+        localResult('deferred', '4.7.5', `webmail server: ${error.message}`),
+        true,
+        '',
+      );
     },
   );
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
@@ -82,8 +86,8 @@ export async function openWebmailConnection(
     nextHop: `webmail ${dialled.hostname}[${dialled.address}]:${dialled.port}`,
     tls: `${socket.getProtocol()} ${socket.getCipher().name}`,
     proof: null,
-    certificateFault: null,
-    offer: {
+    certificateError: null,
+    capabilities: {
       dsn: true, // This is final delivery, so no `relayed` report is needed.
       eightBitMime: true,
       binaryMime: true,
@@ -109,13 +113,13 @@ export async function openWebmailConnection(
         if (!isFullySent()) socket.destroy(); // Rejected before the end: the remaining data would not be a valid request.
         const reply =
           REPLIES[statusCode] ?? `451 4.3.0 the webmail server returned ${statusCode}: ${responseText}`;
-        return { results: forAllRecipients(parseReplyResult(reply, false)), end: 'replied' };
+        return { results: forAllRecipients(parseReplyResult(reply, false)), termination: 'replied' };
       } catch (error) {
         socket.destroy();
-        const result = localResult('later', '4.4.2', `lost connection: ${(error as Error).message}`);
+        const result = localResult('deferred', '4.4.2', `lost connection: ${(error as Error).message}`);
         if (error instanceof UnreadableContentError)
-          return { results: forAllRecipients(result), end: 'unreadable' };
-        return { results: forAllRecipients(result), end: isFirst ? 'lost' : 'lost-unused' };
+          return { results: forAllRecipients(result), termination: 'unreadable' };
+        return { results: forAllRecipients(result), termination: isFirst ? 'lost' : 'lost-before-data' };
       } finally {
         if (!Buffer.isBuffer(content)) content.destroy(); // Releases the underlying file in all cases.
       }

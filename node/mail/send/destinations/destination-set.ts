@@ -33,7 +33,7 @@ export function createDestinationSet(
   /** When connections are scarce, destinations that already have several get no more. */
   function mayOpen(open: number): boolean {
     let total = 0;
-    for (const destination of destinations.values()) total += destination.open;
+    for (const destination of destinations.values()) total += destination.openConnections;
     if (total < CONNECTIONS_MAX / 2) return true;
     return total < CONNECTIONS_MAX && open < FAIR_SHARE_CONNECTIONS;
   }

@@ -73,7 +73,7 @@ export interface Destination {
   /** 0 if it is not suspended. */
   readonly suspendedUntilMs: number;
   /** Connections open or being opened. */
-  readonly open: number;
+  readonly openConnections: number;
   /** It has no jobs, no connections and no state to remember. */
   readonly isDisposable: boolean;
   /** Starts runnable jobs, for example after another destination has released connections. */
@@ -167,13 +167,13 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
   }
 
   async function connect(
-    avoid: readonly string[],
+    excludedServers: readonly string[],
     failedBefore: () => boolean,
   ): Promise<ConnectedServer | DialError> {
     limits.onOpened();
     let connected: ConnectedServer;
     try {
-      connected = await connector.connect(avoid, failedBefore);
+      connected = await connector.connect(excludedServers, failedBefore);
     } catch (error) {
       limits.onClosed();
       if (error instanceof DialError) return error;
@@ -198,7 +198,7 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
   }
 
   function onConnectFailed(result: DeliveryResult): void {
-    if (live.size > 0 && result.outcome === 'later') {
+    if (live.size > 0 && result.outcome === 'deferred') {
       limits.capConnections(live.size);
       return;
     }
@@ -272,7 +272,7 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
   async function tryOtherServers(job: Job, firstServer: string): Promise<void> {
     const tried = [firstServer];
     ports.log.info({ destination: spec.key, server: firstServer }, 'deferred, trying the next server');
-    for (let end = 'next-server'; end !== 'done'; ) {
+    for (let outcome = 'next-server'; outcome !== 'done'; ) {
       redialling += 1;
       failingOver.add(job);
       const connected = await connect(tried, () => job.failedHandshake);
@@ -281,12 +281,12 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
       const isStillQueued = failingOver.delete(job);
       if (!isStillQueued || connected instanceof DialError || !ports.canSend() || !job.mayRun()) {
         if (isStillQueued) job.onWithdrawn();
-        end = 'done';
+        outcome = 'done';
       } else {
         const run = runJob(job, createSlot(connected, true, tried.length + 1));
         track(run);
-        end = await run;
-        if (end === 'next-server') tried.push(connected.server);
+        outcome = await run;
+        if (outcome === 'next-server') tried.push(connected.server);
       }
       if (!(connected instanceof DialError)) quit(connected.connection);
       if (stopped) return;
@@ -334,7 +334,7 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
     get suspendedUntilMs() {
       return suspended !== null && now() < suspended.untilMs ? suspended.untilMs : 0;
     },
-    get open() {
+    get openConnections() {
       return openCount();
     },
     get isDisposable() {

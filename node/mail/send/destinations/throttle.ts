@@ -102,7 +102,7 @@ const THROTTLED_TEXT = /^4\d\d[ -](?:4\.7\.|(?!4\.)).*(?:too (?:many|much|fast)|
 const NOT_THROTTLING = /gr[ae]y.?list|(?:recipient|sender) address rejected/i;
 
 export function isThrottling({ outcome, remote, text, stage }: DeliveryResult): boolean {
-  if (outcome !== 'later' || !remote || NOT_THROTTLING.test(text)) return false;
+  if (outcome !== 'deferred' || !remote || NOT_THROTTLING.test(text)) return false;
   if (THROTTLED.test(text)) return true;
   if (stage === 'rcpt') return false;
   return THROTTLED_TEXT.test(text) || (stage === undefined && /^450[ -]4\.7\./.test(text));
@@ -111,7 +111,7 @@ export function isThrottling({ outcome, remote, text, stage }: DeliveryResult): 
 /** Shared by all destinations that the provider serves. */
 export interface Provider extends Throttle {
   /** The connections for all its domains, open or being opened. */
-  open: number;
+  openConnections: number;
 }
 
 /** Null if the destination has no provider. Never rejects: a DNS failure surfaces when connecting. */
@@ -129,7 +129,7 @@ export function createProviderLookup(
 ): ProviderLookup {
   const providers = rows.map((row) => ({
     matchers: row.mx.map(compileTextPattern),
-    provider: Object.assign(createThrottle(row, connectionsMax, now), { open: 0 }),
+    provider: Object.assign(createThrottle(row, connectionsMax, now), { openConnections: 0 }),
   }));
 
   async function find(domain: string): Promise<Provider | null> {
@@ -186,12 +186,13 @@ export function createDestinationLimits(
       for (const throttle of throttles) throttle.onResults(results);
     },
     mayOpen: (open) =>
-      open < ownThrottle.connectionsMax && (provider === null || provider.open < provider.connectionsMax),
+      open < ownThrottle.connectionsMax &&
+      (provider === null || provider.openConnections < provider.connectionsMax),
     onOpened() {
-      if (provider) provider.open += 1;
+      if (provider) provider.openConnections += 1;
     },
     onClosed() {
-      if (provider) provider.open -= 1;
+      if (provider) provider.openConnections -= 1;
     },
     capConnections: ownThrottle.capConnections,
     get connectionsMax() {

@@ -7,7 +7,7 @@ import { normaliseField } from '#domain/formats/mime/normalise-field.ts';
 import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { type SevenBitForm, toSevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
 import { asBuffer } from '#domain/formats/mime/text.ts';
-import type { ContentFacts, Transmission } from '#node/mail/smtp-client/transmission.ts';
+import type { ContentInfo, Transmission } from '#node/mail/smtp-client/transmission.ts';
 import { type QueueHeader, withSenderEnvelope } from '#node/storage/queue/queue-header.ts';
 import { type OpenedFile, openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import type { OpenBox } from './queue-key.ts';
@@ -23,8 +23,8 @@ const UNCHANGED: ContentForm = { asciiHeader: false, sevenBit: false };
 
 export interface QueuedMessage {
   readonly header: QueueHeader;
-  readonly facts: ContentFacts;
-  /** Determines `facts.hasEightBit` in advance, while other deliveries continue. Never rejects. */
+  readonly contentInfo: ContentInfo;
+  /** Determines `contentInfo.hasEightBit` in advance, while other deliveries continue. Never rejects. */
   scan(): Promise<void>;
   /** The bytes held in memory. */
   readonly memoryBytes: number;
@@ -45,8 +45,8 @@ export async function openQueuedMessage(path: string, openBox: OpenBox): Promise
   if (octets.sizeBytes > SMALL_BYTES_MAX)
     return { ...toStreamedMessage(file.header, octets), close: file.close };
   try {
-    const pieces = [...octets.chunks()];
-    const bytes = pieces.length > 1 ? Buffer.concat(pieces) : asBuffer(pieces[0] ?? new Uint8Array(0));
+    const chunks = [...octets.chunks()];
+    const bytes = chunks.length > 1 ? Buffer.concat(chunks) : asBuffer(chunks[0] ?? new Uint8Array(0));
     const inMemory = toOctets(bytes);
     const message = toStreamedMessage(file.header, inMemory);
     return {
@@ -54,7 +54,7 @@ export async function openQueuedMessage(path: string, openBox: OpenBox): Promise
       memoryBytes: bytes.length,
       content: (form = UNCHANGED) =>
         form.asciiHeader || form.sevenBit
-          ? Buffer.concat([...contentPieces(form, inMemory, message.facts)])
+          ? Buffer.concat([...contentPieces(form, inMemory, message.contentInfo)])
           : bytes,
       close: () => {},
     };
@@ -64,19 +64,19 @@ export async function openQueuedMessage(path: string, openBox: OpenBox): Promise
 }
 
 function toStreamedMessage(header: QueueHeader, octets: Octets): Omit<QueuedMessage, 'close'> {
-  const { facts, scan } = createContentFacts(octets);
+  const { contentInfo, scan } = createContentInfo(octets);
   return {
     header: withSenderEnvelope(header),
-    facts,
+    contentInfo,
     scan,
     memoryBytes: 0,
     headerBytes: () => readHeaderBytes(octets),
-    content: (form = UNCHANGED) => Readable.from(contentPieces(form, octets, facts)),
-    contentSize: (form) => contentSize(form, octets, facts),
+    content: (form = UNCHANGED) => Readable.from(contentPieces(form, octets, contentInfo)),
+    contentSize: (form) => contentSize(form, octets, contentInfo),
   };
 }
 
-function createContentFacts(octets: Octets): Pick<QueuedMessage, 'facts' | 'scan'> {
+function createContentInfo(octets: Octets): Pick<QueuedMessage, 'contentInfo' | 'scan'> {
   let eightBit: boolean | null = null;
   let scannedBytes = 0;
   let sevenBit: SevenBitForm | null | undefined;
@@ -96,7 +96,7 @@ function createContentFacts(octets: Octets): Pick<QueuedMessage, 'facts' | 'scan
     }
   }
 
-  const facts: ContentFacts = {
+  const contentInfo: ContentInfo = {
     sizeBytes: octets.sizeBytes,
     hasEightBit() {
       if (eightBit === null) scanNext(octets.sizeBytes);
@@ -109,7 +109,7 @@ function createContentFacts(octets: Octets): Pick<QueuedMessage, 'facts' | 'scan
       return sevenBit;
     },
   };
-  return { facts, scan: () => scanInSteps().catch(() => {}) };
+  return { contentInfo, scan: () => scanInSteps().catch(() => {}) };
 }
 
 /** Encodes the header as ASCII where possible. One that exceeds the limits is left unchanged. */
@@ -122,15 +122,19 @@ function toAsciiHeader(header: Buffer): Uint8Array {
 function contentPieces(
   { asciiHeader, sevenBit }: ContentForm,
   octets: Octets,
-  facts: ContentFacts,
+  contentInfo: ContentInfo,
 ): Iterable<Uint8Array> {
-  const encoded = sevenBit ? facts.toSevenBit()?.pieces() : undefined;
+  const encoded = sevenBit ? contentInfo.toSevenBit()?.chunks() : undefined;
   if (encoded) return encoded;
   return asciiHeader ? withAsciiHeader(octets) : octets.chunks();
 }
 
-function contentSize({ asciiHeader, sevenBit }: ContentForm, octets: Octets, facts: ContentFacts): number {
-  const encoded = sevenBit ? facts.toSevenBit() : null;
+function contentSize(
+  { asciiHeader, sevenBit }: ContentForm,
+  octets: Octets,
+  contentInfo: ContentInfo,
+): number {
+  const encoded = sevenBit ? contentInfo.toSevenBit() : null;
   if (encoded) return encoded.findings.sizeBytes;
   if (!asciiHeader) return octets.sizeBytes;
   const header = readHeaderBytes(octets);
@@ -149,7 +153,7 @@ function readHeaderBytes(octets: Octets): Buffer {
   return end < 0 ? start : start.subarray(0, end + LINE_END_BYTES);
 }
 
-function hasEightBit(pieces: Iterable<Uint8Array>): boolean {
-  for (const piece of pieces) if (!isAscii(piece)) return true;
+function hasEightBit(chunks: Iterable<Uint8Array>): boolean {
+  for (const piece of chunks) if (!isAscii(piece)) return true;
   return false;
 }

@@ -90,8 +90,8 @@ export function createDaneChecks(): DaneChecks {
 
 /** Returns undefined if the certificate matches one of the names. */
 function checkIdentity(names: readonly string[], certificate: PeerCertificate): Error | undefined {
-  const faults = names.map((name) => checkServerIdentity(name, certificate));
-  return faults.includes(undefined) ? undefined : faults[0];
+  const errors = names.map((name) => checkServerIdentity(name, certificate));
+  return errors.includes(undefined) ? undefined : errors[0];
 }
 
 /** The server's own certificate, followed by the issuers that it sent. */

@@ -36,7 +36,7 @@ export interface StsPorts {
   readonly now: () => number;
   readonly log: Log;
   /** Called if an announced policy cannot be fetched. `type` is from RFC 8460 §4.3.2.2. */
-  readonly onFault?: (domain: string, type: string) => void;
+  readonly onFetchFailure?: (domain: string, type: string) => void;
 }
 
 export interface StsPolicies {
@@ -79,7 +79,7 @@ export function createStsPolicies(ports: StsPorts): StsPolicies {
       const reason = result.kind === 'ok' ? 'not a valid policy' : result.detail;
       if (cache.getValid(domain)?.mode !== 'none')
         log.warn({ domain, why: reason }, 'MTA-STS policy cannot be read');
-      ports.onFault?.(domain, classifyFetchFailure(result));
+      ports.onFetchFailure?.(domain, classifyFetchFailure(result));
       return null;
     }
     notBeforeMs.delete(domain);

@@ -30,7 +30,7 @@ const WRITE_INTERVAL_MS = 60_000;
 const RETENTION_DAYS = 30;
 const DOMAINS_MAX = 20_000; // A few MB. Mail to further domains is delivered but not counted.
 const POLICIES_MAX = 20; // Per domain and day. No legitimate domain changes its policy more often.
-const FAULTS_MAX = 50;
+const FAILURES_MAX = 50;
 
 export interface TlsSession {
   /** The recipient domain. */
@@ -42,7 +42,7 @@ export interface TlsSession {
   /** Our source address. */
   readonly from?: string;
   /** Why the connection was unencrypted or violated the policy; null on success. */
-  readonly fault: string | null;
+  readonly failureCode: string | null;
 }
 
 export interface TlsStatistics {
@@ -108,13 +108,13 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
     return created;
   }
 
-  function recordFault(policy: PolicyResults, fault: Omit<TlsFailureRow, 'sessions'>): void {
+  function recordFailure(policy: PolicyResults, fault: Omit<TlsFailureRow, 'sessions'>): void {
     const { type, code, host, address, from = '' } = fault;
     const isSame = (row: TlsFailureRow): boolean =>
       row.type === type && row.code === code && row.host === host && row.address === address;
     const existing = policy.faults.find(isSame);
     if (existing) existing.sessions += 1;
-    else if (policy.faults.length < FAULTS_MAX)
+    else if (policy.faults.length < FAILURES_MAX)
       policy.faults.push({ type, code, host, address, from, sessions: 1 });
   }
 
@@ -128,21 +128,21 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
     },
   ]);
   return {
-    record({ domain, requirement, fault, ...endpoint }) {
+    record({ domain, requirement, failureCode, ...endpoint }) {
       const policy = getPolicyResults(domain, requirement);
       if (policy === null) return;
       isChanged = true;
-      if (fault === null) policy.succeeded += 1;
+      if (failureCode === null) policy.succeeded += 1;
       else {
         policy.failed += 1;
-        recordFault(policy, { type: toTlsReportType(fault), code: fault, ...endpoint });
+        recordFailure(policy, { type: toTlsReportType(failureCode), code: failureCode, ...endpoint });
       }
     },
     recordPolicyFailure(domain, type) {
       const policy = getPolicyResults(domain, { kind: 'none' });
       if (policy === null) return;
       isChanged = true;
-      recordFault(policy, { type, code: '', host: '', address: '' });
+      recordFailure(policy, { type, code: '', host: '', address: '' });
     },
     async stop() {
       await jobs.stop();

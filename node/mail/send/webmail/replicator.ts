@@ -175,16 +175,16 @@ interface CopyResult {
 async function copyMailboxes(from: ServerClient, to: ServerClient, holder: string): Promise<CopyResult> {
   const acquireLease = () => from.acquireLease({ body: { holder } });
   const { granted, store, last } = await acquireLease();
-  let { number } = await to.getReplicationCursor({ params: { store } });
-  while (number < last) {
-    const { changes } = await from.changes({ query: { after: String(number) } });
+  let { number: cursor } = await to.getReplicationCursor({ params: { store } });
+  while (cursor < last) {
+    const { changes } = await from.changes({ query: { after: String(cursor) } });
     const newest = changes.at(-1);
     if (!newest) break;
     if (!granted) return { hasLease: false, isComplete: false, last };
     const rows = changes.map(({ key, row }) => ({ key, row }));
     await copyRows(from, to, rows);
-    number = newest.number;
-    await to.putReplicationCursor({ params: { store }, body: { number } });
+    cursor = newest.number;
+    await to.putReplicationCursor({ params: { store }, body: { number: cursor } });
     await acquireLease(); // Renews the lease.
   }
   return { hasLease: granted, isComplete: true, last };

@@ -23,11 +23,11 @@ const STALE_SOCKET_CODES = new Set(['ECONNRESET', 'EPIPE']);
 const JSON_BYTES_MAX = 32 * 1024 * 1024;
 const ERROR_TEXT_CHARS_MAX = 200;
 
-/** Connects to one of the host's addresses that is not in `avoid`. Rejects if there is none. */
+/** Connects to one of the host's addresses that is not in `excludedServers`. Rejects if there is none. */
 export type DialServer = (
   host: string,
   port: number,
-  options: { readonly connectTimeoutMs: number; readonly avoid: readonly string[] },
+  options: { readonly connectTimeoutMs: number; readonly excludedServers: readonly string[] },
 ) => Promise<{ readonly socket: Socket; readonly server: string }>;
 
 /** `kind` is `away` if the server is unreachable, and `another` if its certificate is not the pinned one. */
@@ -153,10 +153,10 @@ function requestTarget(pattern: string, { params = {}, query }: LinkRequest): st
 
 /** Connects to the first address at which the expected server answers. */
 async function connectPinned(route: WebmailRoute, dial: DialServer): Promise<TLSSocket> {
-  const avoid: string[] = [];
+  const excludedServers: string[] = [];
   let lastError: ServerError | null = null;
   for (;;) {
-    const options = { connectTimeoutMs: CONNECT_TIMEOUT_MS, avoid };
+    const options = { connectTimeoutMs: CONNECT_TIMEOUT_MS, excludedServers };
     const { socket, server } = await dial(route.host, route.port, options).catch((error: Error) => {
       throw lastError ?? new ServerError('away', error.message);
     });
@@ -165,7 +165,7 @@ async function connectPinned(route: WebmailRoute, dial: DialServer): Promise<TLS
     } catch (error) {
       const kind = error instanceof WrongServerError ? 'another' : 'away';
       lastError = new ServerError(kind, (error as Error).message);
-      avoid.push(server);
+      excludedServers.push(server);
     }
   }
 }

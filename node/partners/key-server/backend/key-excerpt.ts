@@ -23,8 +23,8 @@ export function toPublishedKey(
   let isIncluded = true;
   let revoked = false;
   let primary: Uint8Array = new Uint8Array(0);
-  for (const { tag, start, body, end } of scanPackets(publicKey)) {
-    const content = publicKey.subarray(body, end);
+  for (const { tag, start, bodyStart, end } of scanPackets(publicKey)) {
+    const content = publicKey.subarray(bodyStart, end);
     if (tag === TAG.publicKey) primary = content;
     if (tag === TAG.publicKey || tag === TAG.publicSubkey) isIncluded = true;
     // Photo ids are not needed for sending mail.

@@ -129,7 +129,7 @@ export function createPublicKeysBackend(models: ReadModels, nowMs: () => number)
       const published = domains.find((domain) => isPublished(models, `@${domain}`));
       return published === undefined ? null : getDomainBranding(models, published, language);
     },
-    async authorities({ knownRevision }) {
+    async listCas({ knownRevision }) {
       const current = getPublishedCas();
       return current.revision === knownRevision ? null : current;
     },

@@ -6,25 +6,25 @@ import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { attributeValues, formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { PublishedCa, PublishedCas } from '#node/partners/key-server/lookup/port.ts';
 import { caCertificateUrl, latestCrl } from '#node/pki/ca/own-ca.ts';
-import type { ActiveAuthority } from '#projections/authorities.ts';
+import type { ActiveCa } from '#projections/authorities.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** Rebuilt only after a change, since a CRL may have thousands of entries. */
 export function createPublishedCas(models: ReadModels, nowMs: () => number): () => PublishedCas {
   let cached: PublishedCas | null = null;
   return () => {
-    const { revision } = models.authorities;
+    const { revision } = models.cas;
     if (cached?.revision !== revision) {
-      const cas = [...models.authorities.authorities()];
-      cached = { revision, authorities: cas.map((authority) => toPublishedCa(models, authority, nowMs())) };
+      const cas = [...models.cas.listActive()];
+      cached = { revision, cas: cas.map((ca) => toPublishedCa(models, ca, nowMs())) };
     }
     return cached;
   };
 }
 
 /** Served at `/crl/<id>.crl` and `.cer`, and at the paths named in the CA's certificates. */
-function toPublishedCa(models: ReadModels, authority: ActiveAuthority, atMs: number): PublishedCa {
-  const { facts, crl } = authority;
+function toPublishedCa(models: ReadModels, ca: ActiveCa, atMs: number): PublishedCa {
+  const { facts, crl } = ca;
   const { authorityId, sha256, der, notAfter, crlUrl, purpose } = facts;
   const bytes = fromBase64Url(der);
   const { subject } = readCertificate(bytes);
@@ -39,7 +39,7 @@ function toPublishedCa(models: ReadModels, authority: ActiveAuthority, atMs: num
   const crlPublication = crl && {
     paths: [`${basePath}.crl`, urlPath(crlUrl)],
     mediaType: 'application/pkix-crl', // RFC 2585 §4.2
-    bytes: latestCrl(authority) ?? new Uint8Array(),
+    bytes: latestCrl(ca) ?? new Uint8Array(),
     modifiedMs: crl.thisUpdate,
     expiresAtMs: crl.nextUpdate,
   };

@@ -17,13 +17,13 @@ const REQUESTS: RequestSchemas<LookupPort> = {
   isPublished: z.strictObject({ domain }),
   domainKeyDocument: z.strictObject({ domain }),
   branding: z.strictObject({ host: domain, language: z.enum(LANGUAGES) }),
-  authorities: z.strictObject({ knownRevision: z.number().nullable() }),
+  listCas: z.strictObject({ knownRevision: z.number().nullable() }),
   keyAuthorization: z.strictObject({ token: z.string().regex(CHALLENGE_TOKEN) }),
 };
 
 export function servePublicKeys(layout: Layout, keys: LookupPort, log: Log): Promise<IpcServer> {
   return startIpcServer<LookupPort>(layout.publishSocket, {
     calls: validatedCalls<LookupPort>(REQUESTS, keys),
-    onFault: (error, method) => log.error({ method, fault: (error as Error).name }, 'key lookup call failed'),
+    onError: (error, method) => log.error({ method, fault: (error as Error).name }, 'key lookup call failed'),
   });
 }

@@ -38,7 +38,7 @@ export type ResultCode = (typeof RESULT)[keyof typeof RESULT];
 export interface SearchRequest {
   readonly kind: 'search';
   readonly base: string;
-  readonly scope: 'base' | 'below';
+  readonly scope: 'base' | 'subtree';
   /** 0 means no limit. */
   readonly sizeLimit: number;
   readonly typesOnly: boolean;
@@ -149,7 +149,7 @@ function parseRequest(operation: BerElement): LdapRequest {
 
 function readSearch(fields: BerCursor): SearchRequest {
   const base = decodeUtf8(fields.octets());
-  const scope = fields.next(TAG.enumerated).number() === 0 ? 'base' : 'below';
+  const scope = fields.next(TAG.enumerated).number() === 0 ? 'base' : 'subtree';
   fields.next(TAG.enumerated); // There are no aliases.
   const sizeLimit = fields.number();
   fields.number(); // The time limit is ignored, since no search takes a second.

@@ -56,7 +56,7 @@ export function createDirectorySearch({ keys, lookUp }: KeySource, tls: boolean)
     const results = await Promise.all(queries.map((query) => find(client, query, parent)));
     if (results.some(({ kind }) => kind === 'unavailable'))
       return failed(RESULT.unavailable, 'temporarily unavailable');
-    if (results.some(({ kind }) => kind === 'too-many'))
+    if (results.some(({ kind }) => kind === 'rate-limited'))
       return failed(RESULT.busy, 'too many requests from your address; try again later');
     const found = results.flatMap((result) => (result.kind === 'found' ? [result.value] : []));
     const matching = found.filter((entry) => matchesFilter(entry, filter));

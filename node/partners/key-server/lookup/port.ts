@@ -67,7 +67,7 @@ export interface PublishedCa {
 export interface PublishedCas {
   /** Changes with every update. */
   readonly revision: number;
-  readonly authorities: readonly PublishedCa[];
+  readonly cas: readonly PublishedCa[];
 }
 
 export interface PublicKeysPort {
@@ -84,7 +84,7 @@ export interface PublicKeysPort {
   /** The branding of the published mail domain that this host name belongs to, or null. */
   branding(request: { host: string; language: Language }): Promise<Branding | null>;
   /** Our CAs with their CRLs, or null if they are unchanged since `knownRevision`. */
-  authorities(request: { knownRevision: number | null }): Promise<PublishedCas | null>;
+  listCas(request: { knownRevision: number | null }): Promise<PublishedCas | null>;
 }
 
 /** RFC 8555 §8.3: a token is base64url. */
@@ -105,6 +105,6 @@ export const LOOKUP_METHODS: Methods<LookupPort> = {
   isPublished: true,
   domainKeyDocument: true,
   branding: true,
-  authorities: true,
+  listCas: true,
   keyAuthorization: true,
 };

@@ -27,8 +27,8 @@ const MISS_DELAY_STEP_MS = 50;
 
 export type LookupResult<T> =
   | { readonly kind: 'found'; readonly value: T }
-  | { readonly kind: 'nothing' | 'unavailable' }
-  | { readonly kind: 'too-many'; readonly waitMs: number };
+  | { readonly kind: 'not-found' | 'unavailable' }
+  | { readonly kind: 'rate-limited'; readonly waitMs: number };
 
 /**
  * `client` is the requester's IP address. `query` finds a user or key, and `select` selects the requested part; both
@@ -86,7 +86,7 @@ export function createRateLimitedLookup(
       guesses.waitMs(GUESS_LIMIT, startMs),
       globalBucket.waitMs(GLOBAL_LIMIT, startMs),
     );
-    if (waitMs > 0) return { kind: 'too-many', waitMs };
+    if (waitMs > 0) return { kind: 'rate-limited', waitMs };
     for (const bucket of [queries, guesses, globalBucket]) bucket.take();
     let result: P | null;
     try {
@@ -101,6 +101,6 @@ export function createRateLimitedLookup(
     if (value !== null) return { kind: 'found', value };
     const elapsedMs = clock.nowMs() - startMs;
     await clock.wait(Math.ceil((elapsedMs + 1) / MISS_DELAY_STEP_MS) * MISS_DELAY_STEP_MS - elapsedMs);
-    return { kind: 'nothing' };
+    return { kind: 'not-found' };
   };
 }

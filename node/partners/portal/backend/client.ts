@@ -26,7 +26,7 @@ const FALLBACKS: { readonly [Name in keyof PortalBackend]: Result<PortalBackend[
   view: UNAVAILABLE,
   changePassword: UNAVAILABLE,
   setLanguage: undefined,
-  earlier: [],
+  listReplies: [],
   signOut: UNAVAILABLE,
   submit: UNAVAILABLE,
 };

@@ -36,7 +36,7 @@ export interface ValidLink {
   /** The password was generated as digits. */
   readonly isNumeric: boolean;
   /** The one-time codes that can replace the password. */
-  readonly codes: readonly CodeMethod[];
+  readonly codeMethods: readonly CodeMethod[];
   /** The minimum length of a chosen password. */
   readonly charactersMin: number;
   /** When the partner chose the required password, if that was after the message was written; otherwise null. */
@@ -133,7 +133,7 @@ export interface PortalBackend {
   view(request: { session: string; repliedToAll?: boolean | undefined }): Promise<SessionView>;
   changePassword(request: { session: string; password: string }): Promise<PasswordResult>;
   setLanguage(request: { session: string; language: Language }): Promise<void>;
-  earlier(request: { session: string }): Promise<readonly EarlierReply[]>;
+  listReplies(request: { session: string }): Promise<readonly EarlierReply[]>;
   /** Ends the session on all gateways, including any copies of the cookie. */
   signOut(request: { session: string }): Promise<{ readonly kind: 'ended' | 'unavailable' }>;
   /** Returns `sent` once the reply and the partner's copy are on stable storage, even if they already were. */

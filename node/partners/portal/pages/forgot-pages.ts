@@ -14,7 +14,7 @@ export function forgotPage(
   error: string | null,
 ): string {
   const t = portalTexts(pageContext.language);
-  const buttons = link.codes.map(
+  const buttons = link.codeMethods.map(
     (method) =>
       html`<button type="submit" class="quiet" name="method" value="${method}">${t(`forgot.send.${method}`)}</button>`,
   );

@@ -2,7 +2,7 @@
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { DEFAULT_SIGN_IN } from '#domain/policy/sign-in-methods.ts';
-import type { Keyring, Sealing } from '#node/partners/webmail/mailbox/keyring.ts';
+import type { Keyring, SealingOptions } from '#node/partners/webmail/mailbox/keyring.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { ComposeParent } from './compose-calls.ts';
 import { createDrafts, type Drafts } from './drafts.ts';
@@ -11,7 +11,7 @@ import { openSealedUploads, type SealedUploads } from './sealed-uploads.ts';
 export interface Composer {
   readonly getUploads: () => Promise<SealedUploads>;
   /** How to seal a text about the message with this name, which is empty for a new one. */
-  getSealing(original: string): Promise<Sealing>;
+  getSealingOptions(original: string): Promise<SealingOptions>;
   readonly drafts: Drafts;
   /** The ids of this session's messages that a gateway has collected. The server may keep its copy a little longer. */
   readonly collectedIds: Set<string>;
@@ -50,11 +50,11 @@ function createComposer({ config, parent, keyring }: ComposingSession): Composer
     opening.catch(reset);
     return opening;
   };
-  async function getSealing(original: string): Promise<Sealing> {
+  async function getSealingOptions(original: string): Promise<SealingOptions> {
     const rows = original === '' ? [] : await parent.listItems({});
     const row = rows.find(({ name }) => name === original);
-    return keyring.getSealing(row && (row.signIn ?? DEFAULT_SIGN_IN));
+    return keyring.getSealingOptions(row && (row.signIn ?? DEFAULT_SIGN_IN));
   }
-  const drafts = createDrafts(config.folder, keyring, { getUploads, getSealing }, parent);
-  return { getUploads, getSealing, drafts, collectedIds: new Set() };
+  const drafts = createDrafts(config.folder, keyring, { getUploads, getSealingOptions }, parent);
+  return { getUploads, getSealingOptions, drafts, collectedIds: new Set() };
 }

@@ -2,7 +2,7 @@
  * The drafts of a mailbox, sealed to its key. Every change is a new version, which detects conflicting edits from two
  * devices.
  */
-import type { Keyring, Sealing } from '#node/partners/webmail/mailbox/keyring.ts';
+import type { Keyring, SealingOptions } from '#node/partners/webmail/mailbox/keyring.ts';
 import { openMailboxFile } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
@@ -43,8 +43,8 @@ export function createDrafts(
   keyring: Keyring,
   {
     getUploads,
-    getSealing,
-  }: { getUploads(): Promise<SealedUploads>; getSealing(original: string): Promise<Sealing> },
+    getSealingOptions,
+  }: { getUploads(): Promise<SealedUploads>; getSealingOptions(original: string): Promise<SealingOptions> },
   parent: ComposeParent,
 ): Drafts {
   const listRows = async (): Promise<ItemRow[]> =>
@@ -62,7 +62,7 @@ export function createDrafts(
   async function saveAs({ name, version }: DraftRef, form: ComposeForm): Promise<DraftRef | null> {
     const upload = newUploadId();
     const content = serialiseDraft(form);
-    const { signIn, publicKey } = await getSealing(form.about);
+    const { signIn, publicKey } = await getSealingOptions(form.about);
     const uploads = await getUploads();
     await uploads.writeDraft(upload, buildSentHeader(form, '', content.length, 0), content, publicKey);
     const saved = await parent.saveDraft({ name, baseVersion: version, upload, signIn });

@@ -49,7 +49,7 @@ interface SubmittingSession {
   readonly mailbox: string;
   /** The session's own folder. */
   readonly folder: string;
-  readonly keepDays: number;
+  readonly retentionDays: number;
   /** The digest of the browser's network. */
   readonly network: string;
 }
@@ -69,7 +69,7 @@ export function createSubmissionReceiver(ports: Ports): (session: SubmittingSess
     return claimed;
   }
 
-  return ({ mailbox, folder, keepDays, network }) => {
+  return ({ mailbox, folder, retentionDays, network }) => {
     async function isFull(): Promise<boolean> {
       const ownItems = (await store.listItems(mailbox)).filter(({ name }) => /^[sd]\./.test(name));
       return isMailboxFull(
@@ -99,7 +99,7 @@ export function createSubmissionReceiver(ports: Ports): (session: SubmittingSess
       signIn: readonly SignInMethod[],
     ): Promise<void> {
       const atMs = Date.now();
-      const expiresAtMs = atMs + keepDays * DAY_MS;
+      const expiresAtMs = atMs + retentionDays * DAY_MS;
       try {
         const content = createReadStream(path, { highWaterMark: READ_BYTES });
         await store.putItem(mailbox, { name, version, atMs, expiresAtMs, signIn }, content);

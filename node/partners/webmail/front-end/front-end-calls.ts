@@ -18,7 +18,7 @@ import type { VirtualListeners } from '#node/platform/service-address/service-li
 
 /** Identifies a session process, whose password may not have been checked yet. */
 export interface SessionHandle {
-  readonly kind: 'begun';
+  readonly kind: 'started';
   readonly id: string;
   /** Unix socket of its process. */
   readonly socket: string;
@@ -31,17 +31,17 @@ export interface LinkTarget {
   readonly item: string;
   /** Encrypted under the link. Null once the message or the account is deleted. */
   readonly card: string | null;
-  readonly isGone: boolean;
+  readonly isDeleted: boolean;
   /** Why it is gone; null if its reader deleted it. */
   readonly removal: Removal | null;
   readonly hasTwoFactor: boolean;
   /** The gateway-issued password, while the user has not chosen one. */
   readonly issuedPassword: { readonly version: number; readonly isShort: boolean } | null;
   /**
-   * The visitor's session. `opens`: it can open the message. `same`: it is for the same mailbox but lacks the
+   * The visitor's session. `authorized`: it can open the message. `same`: it is for the same mailbox but lacks the
    * required sign-in method. `other`: it is for another mailbox.
    */
-  readonly session: 'none' | 'opens' | 'same' | 'other';
+  readonly session: 'none' | 'authorized' | 'same' | 'other';
 }
 
 export interface CountedRequest {
@@ -77,7 +77,7 @@ export interface FrontEndCalls extends RelayCall {
     /** The code from a message's link is for exactly this mailbox; the others are for any mailbox of the address. */
     readonly secret: 'password' | 'link-code' | 'address-code';
     /** The digest of the browser's current cookie, or empty. */
-    readonly previousBrowser: string;
+    readonly previousCookieDigest: string;
   }): Promise<
     | SessionHandle
     | { readonly kind: 'wait'; readonly waitMs: number }
@@ -85,7 +85,7 @@ export interface FrontEndCalls extends RelayCall {
     | { readonly kind: 'notReady' }
   >;
   /** Returns null if no message has a link with this digest. */
-  link(params: { readonly digest: string; readonly browser: string }): Promise<LinkTarget | null>;
+  resolveLink(params: { readonly digest: string; readonly cookieDigest: string }): Promise<LinkTarget | null>;
   /** Limits requests for a code or a new password. Takes the same time for every address. */
   countRequest(params: { readonly mailbox: string; readonly network: string }): Promise<CountedRequest>;
   /** Session `id` rejected the password. Starts one for the address's next mailbox, or returns null if there is none. */
@@ -93,21 +93,21 @@ export interface FrontEndCalls extends RelayCall {
   /** Whether the message is in another mailbox of the address that is signed in to session `id`. */
   isInOtherMailbox(params: { readonly id: string; readonly item: string }): Promise<boolean>;
   /**
-   * `browser` is the cookie's digest. Called for every request, since another front end process may have created the
+   * `cookieDigest` is the cookie's digest. Called for every request, since another front end process may have created the
    * session. Returns null if it has ended.
    */
-  session(params: { readonly browser: string }): SessionHandle | null;
+  session(params: { readonly cookieDigest: string }): SessionHandle | null;
   /**
-   * The password was correct and the browser has a new cookie. `previousBrowser` is the digest of its previous
+   * The password was correct and the browser has a new cookie. `previousCookieDigest` is the digest of its previous
    * cookie, whose session ends, or empty.
    */
   completeSignIn(params: {
     readonly id: string;
-    readonly browser: string;
-    readonly previousBrowser: string;
+    readonly cookieDigest: string;
+    readonly previousCookieDigest: string;
   }): void;
   /** The partner chose a language. */
-  language(params: { readonly id: string; readonly language: Language }): void;
+  setLanguage(params: { readonly id: string; readonly language: Language }): void;
 }
 
 /** Adds the calls that the front end's supervisor serves itself. */
@@ -127,13 +127,13 @@ export const FRONT_END_METHODS: Methods<FrontEndPort> = {
   getSharedSettings: true,
   branding: true,
   beginSession: true,
-  link: true,
+  resolveLink: true,
   countRequest: true,
   tryNextMailbox: true,
   isInOtherMailbox: true,
   session: true,
   completeSignIn: true,
-  language: true,
+  setLanguage: true,
   createVisitorFolder: true,
   hasRoomForVisitor: true,
   sendForVisitor: true,

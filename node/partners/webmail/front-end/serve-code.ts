@@ -35,7 +35,7 @@ export function serveCode(app: FastifyInstance, site: Site): void {
     if (!shared.offersCodes) return toSignInFailure('unavailable');
     if (!/^\S.*@\S+$/.test(address)) return { status: 422, problem: { kind: 'addressNeeded' } };
     const { waitMs, codeMessage } = await countRequest(site, request, shared, address);
-    if (waitMs > 0) return { status: 429, problem: { kind: 'tooOften', waitMs } };
+    if (waitMs > 0) return { status: 429, problem: { kind: 'rateLimited', waitMs } };
     const params = { address, message: codeMessage, language: visitors.getLanguage(request) };
     const result = await callGateway(parent, shared, SEND_ADDRESS_CODE, params);
     return result ? null : toSignInFailure('unavailable');

@@ -5,7 +5,7 @@ import { forgotPage, passwordRequestedPage, resetPage } from '#node/partners/web
 import type { SignInError } from '#node/partners/webmail/pages/sign-in-pages.ts';
 import { callGateway } from '#node/partners/webmail/protocol/gateway-request.ts';
 import {
-  ASK_FOR_PASSWORD,
+  REQUEST_PASSWORD_RESET,
   RESET_PASSWORD,
   RESET_PATH,
 } from '#node/partners/webmail/protocol/sign-in-requests.ts';
@@ -31,8 +31,8 @@ export function serveForgot(app: FastifyInstance, site: Site): void {
       sendPage(reply, status, forgotPage(pageContext, form, problem));
     if (!shared) return showError(503, { kind: 'notReady' });
     const { waitMs } = await countRequest(site, request, shared, address);
-    if (waitMs > 0) return showError(429, { kind: 'tooOften', waitMs });
-    const result = await callGateway(parent, shared, ASK_FOR_PASSWORD, { address });
+    if (waitMs > 0) return showError(429, { kind: 'rateLimited', waitMs });
+    const result = await callGateway(parent, shared, REQUEST_PASSWORD_RESET, { address });
     return result
       ? sendPage(reply, 200, passwordRequestedPage(pageContext, form))
       : showError(503, { kind: 'unavailable' });

@@ -15,12 +15,12 @@ import {
 import { removedPage } from '#node/partners/webmail/pages/recall-page.ts';
 import { redirectPage } from '#node/partners/webmail/pages/sign-in-pages.ts';
 import { callGateway } from '#node/partners/webmail/protocol/gateway-request.ts';
-import { LINK_TOKEN, linkDigest, openCard } from '#node/partners/webmail/protocol/message-link.ts';
+import { decryptLinkPayload, LINK_TOKEN, linkDigest } from '#node/partners/webmail/protocol/message-link.ts';
 import {
-  ASK_FOR_PASSWORD,
   CODE_CHARS_MAX,
   type CodeMethod,
   codeMethodSchema,
+  REQUEST_PASSWORD_RESET,
   SEND_CODE,
 } from '#node/partners/webmail/protocol/sign-in-requests.ts';
 import type { LinkTarget } from './front-end-calls.ts';
@@ -51,7 +51,7 @@ export function serveLinks(app: FastifyInstance, site: Site): void {
       const { target, view } = visit;
       if (isCrossSiteNavigation(request))
         return sendPage(reply, 200, redirectPage(view.pageContext, `m/${view.token}`));
-      if (target.session === 'opens') return reply.redirect(`../letters/${target.item}`, 303);
+      if (target.session === 'authorized') return reply.redirect(`../letters/${target.item}`, 303);
       return showLinkPage(visit, null);
     }),
   );
@@ -80,12 +80,12 @@ async function withLink(
 ): Promise<FastifyReply> {
   const { token } = request.params;
   const isToken = LINK_TOKEN.test(token);
-  const params = { digest: linkDigest(token), browser: site.visitors.getBrowserDigest(request) };
-  const target = isToken ? await site.parent.link(params) : null;
-  const card = target?.card ? openCard(target.card, token) : null;
+  const params = { digest: linkDigest(token), cookieDigest: site.visitors.getBrowserDigest(request) };
+  const target = isToken ? await site.parent.resolveLink(params) : null;
+  const card = target?.card ? decryptLinkPayload(target.card, token) : null;
   const pageContext = await site.buildPageContext(request, isToken ? `m/${token}` : null, card?.grant.sender);
   if (target?.removal) return sendPage(reply, 404, removedPage(pageContext, target.removal));
-  if (!target || !card || target.isGone) return sendPage(reply, 404, deadLinkPage(pageContext, target));
+  if (!target || !card || target.isDeleted) return sendPage(reply, 404, deadLinkPage(pageContext, target));
   const { signIn } = card.grant;
   // Only the password unlocks the second factor, so it comes before any code.
   const isPasswordFirst = target.hasTwoFactor && target.session !== 'same';
@@ -140,7 +140,7 @@ async function sendCode(visit: Visit, method: CodeMethod): Promise<FastifyReply>
     return reply.redirect(`./${view.token}?${query}`, 303);
   }
   return result.kind === 'wait'
-    ? showLinkPage(visit, { status: 429, problem: { kind: 'tooOften', waitMs: result.waitMs } })
+    ? showLinkPage(visit, { status: 429, problem: { kind: 'rateLimited', waitMs: result.waitMs } })
     : showLinkPage(visit, { status: 503, problem: { kind: 'notSent' } });
 }
 
@@ -149,7 +149,7 @@ async function signIn(visit: Visit, fields: URLSearchParams): Promise<string | S
   const { site, request, reply, target, view } = visit;
   const { address, grant } = view.card;
   const next = `letters/${target.item}`;
-  if (target.session === 'opens') return next;
+  if (target.session === 'authorized') return next;
   const password = fields.get('password')?.slice(0, PASSWORD_CHARS_MAX);
   if (password !== undefined) return attemptSignIn(site, request, reply, { address, password, next });
   const method = findOfferedMethod(visit, request.query.code);
@@ -165,7 +165,8 @@ async function askSender(visit: Visit): Promise<FastifyReply> {
   const { site, reply, view } = visit;
   const { address, grant } = view.card;
   const shared = await getSharedSettings(site);
-  const result = shared && (await callGateway(site.parent, shared, ASK_FOR_PASSWORD, { address, grant }));
+  const result =
+    shared && (await callGateway(site.parent, shared, REQUEST_PASSWORD_RESET, { address, grant }));
   if (result?.isAsked) return sendPage(reply, 200, resetRequestedPage(view));
   return showLinkPage(
     visit,

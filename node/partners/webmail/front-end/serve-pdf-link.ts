@@ -16,12 +16,16 @@ import { removedPage } from '#node/partners/webmail/pages/recall-page.ts';
 import { redirectPage } from '#node/partners/webmail/pages/sign-in-pages.ts';
 import { callGateway } from '#node/partners/webmail/protocol/gateway-request.ts';
 import {
+  decryptLinkPayload,
+  decryptLinkPayloadAs,
   LINK_TOKEN,
   linkDigest,
-  openCard,
-  openCardAs,
 } from '#node/partners/webmail/protocol/message-link.ts';
-import { ASK_PDF_SENDER, PDF_LINK_PATH, pdfCardSchema } from '#node/partners/webmail/protocol/pdf-link.ts';
+import {
+  PDF_LINK_PATH,
+  pdfLinkPayloadSchema,
+  REQUEST_PDF_PASSWORD,
+} from '#node/partners/webmail/protocol/pdf-link.ts';
 import type { LinkTarget } from './front-end-calls.ts';
 import { attemptSignIn, PASSWORD_CHARS_MAX } from './sign-in.ts';
 import { getSharedSettings, type Site } from './site.ts';
@@ -34,11 +38,11 @@ export function servePdfLinks(app: FastifyInstance, site: Site): void {
 }
 
 const lookUpTarget = ({ parent, visitors }: Site, request: PdfLinkRequest, token: string) =>
-  parent.link({ digest: linkDigest(token), browser: visitors.getBrowserDigest(request) });
+  parent.resolveLink({ digest: linkDigest(token), cookieDigest: visitors.getBrowserDigest(request) });
 
 async function findAccountCopy(site: Site, request: PdfLinkRequest, token: string | undefined) {
   const target = token === undefined ? null : await lookUpTarget(site, request, token);
-  const card = token && target?.card && !target.isGone ? openCard(target.card, token) : null;
+  const card = token && target?.card && !target.isDeleted ? decryptLinkPayload(target.card, token) : null;
   if (!token || !target || !card) return null;
   const { signIn } = card.grant;
   // Only the password unlocks the second factor, so it comes before any code.
@@ -53,17 +57,17 @@ async function respond(site: Site, request: PdfLinkRequest, reply: FastifyReply)
   const { token } = request.params;
   const path = LINK_TOKEN.test(token) ? `${PDF_LINK_PATH}/${token}` : null;
   const target = path === null ? null : await lookUpTarget(site, request, token);
-  const card = target?.card ? openCardAs(pdfCardSchema, target.card, token) : null;
+  const card = target?.card ? decryptLinkPayloadAs(pdfLinkPayloadSchema, target.card, token) : null;
   const pageContext = await site.buildPageContext(request, path, card?.sender);
   if (target?.removal) return sendPage(reply, 404, removedPage(pageContext, target.removal));
-  if (!path || !target || !card || target.isGone)
+  if (!path || !target || !card || target.isDeleted)
     return sendPage(reply, 404, deadLinkPage(pageContext, target));
   if (isCrossSiteNavigation(request)) return sendPage(reply, 200, redirectPage(pageContext, path));
   const account = await findAccountCopy(site, request, card.accountLink);
   const view: PdfLinkView = { pageContext, token, card, account };
   if (request.method !== 'POST') {
     if (request.query.forgot !== undefined) return sendPage(reply, 200, pdfForgotPage(view, false));
-    const opened = [target, account?.target].find((candidate) => candidate?.session === 'opens');
+    const opened = [target, account?.target].find((candidate) => candidate?.session === 'authorized');
     return opened
       ? reply.redirect(`../letters/${opened.item}`, 303)
       : sendPage(reply, 200, pdfLinkPage(view, null));
@@ -72,7 +76,7 @@ async function respond(site: Site, request: PdfLinkRequest, reply: FastifyReply)
   if (fields.has('ask')) {
     const shared = await getSharedSettings(site);
     const wasSenderNotified =
-      shared && (await callGateway(site.parent, shared, ASK_PDF_SENDER, { proof: card.proof }));
+      shared && (await callGateway(site.parent, shared, REQUEST_PDF_PASSWORD, { proof: card.proof }));
     return wasSenderNotified
       ? sendPage(
           reply,

@@ -113,8 +113,8 @@ export async function startFrontEnd(config: FrontEndConfig, parent: FrontEndPare
   const visitors = createVisitors(isTls);
   const { getBrowserDigest, getPdfMailbox, clearSession, getLanguage, setLanguage } = visitors;
   const getSession = async (request: FastifyRequest): Promise<SessionHandle | null> => {
-    const browser = getBrowserDigest(request);
-    return browser === '' ? null : parent.session({ browser });
+    const cookieDigest = getBrowserDigest(request);
+    return cookieDigest === '' ? null : parent.session({ cookieDigest });
   };
 
   rejectCrossSitePosts(app);
@@ -252,7 +252,7 @@ export async function startFrontEnd(config: FrontEndConfig, parent: FrontEndPare
       if (!isLanguage(language)) return reply.code(400).send();
       setLanguage(reply, language);
       const session = await getSession(request);
-      if (session) await parent.language({ id: session.id, language });
+      if (session) await parent.setLanguage({ id: session.id, language });
       const isOwnPath = [NEXT_PATH, ACCOUNT_PATH, PDF_SIGN_IN_PATH, RECALL_PATH, VISITOR_PATH].some(
         (pattern) => pattern.test(returnPath),
       );

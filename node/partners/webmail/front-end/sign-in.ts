@@ -38,16 +38,16 @@ export async function attemptSignIn(
   const secret = code ? 'link-code' : addressSecret;
   const shared = await getSharedSettings(site);
   if (!shared) return { status: 503, problem: { kind: 'notReady' } };
-  const previousBrowser = visitors.getBrowserDigest(request);
+  const previousCookieDigest = visitors.getBrowserDigest(request);
   let started: SessionStartResult | null = await parent.beginSession({
     mailbox: code?.grant.mailbox ?? deriveMailboxName(address, shared.nameKey),
     network: networkDigest(request.ip, shared.nameKey),
     item: /^letters\/(.+)$/.exec(next)?.[1] ?? '',
     secret,
-    previousBrowser,
+    previousCookieDigest,
   });
   let refusal: SignInRefusal = 'wrong';
-  while (started?.kind === 'begun') {
+  while (started?.kind === 'started') {
     const { id } = started;
     const result = await callSession(started, 'open', {
       ...form,
@@ -57,8 +57,8 @@ export async function attemptSignIn(
     });
     if (result === 'complete' || result === 'secondFactor') {
       const origin = MAILBOX_NAME.test(address) ? address : link;
-      const browser = visitors.setSessionCookie(reply, randomBytes(32).toString('base64url'), origin);
-      await parent.completeSignIn({ id, browser, previousBrowser });
+      const cookieDigest = visitors.setSessionCookie(reply, randomBytes(32).toString('base64url'), origin);
+      await parent.completeSignIn({ id, cookieDigest, previousCookieDigest });
       return result === 'complete' ? next : 'second';
     }
     if (result !== 'wrong') refusal = result;
@@ -69,6 +69,6 @@ export async function attemptSignIn(
   reply.header('retry-after', Math.ceil(started.waitMs / 1000));
   return {
     status: 429,
-    problem: { kind: secret === 'password' ? 'locked' : 'tooOften', waitMs: started.waitMs },
+    problem: { kind: secret === 'password' ? 'locked' : 'rateLimited', waitMs: started.waitMs },
   };
 }

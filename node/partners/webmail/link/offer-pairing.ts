@@ -1,23 +1,23 @@
 /** A built-in server always has an unused pairing secret on offer, so that its gateway can replace the credentials. */
 import { existsSync, rmSync } from 'node:fs';
-import { type BuiltInOffer, readOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
+import { type BuiltInOffer, readPairingOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { hasBuiltInSecret, newBuiltInSecret, type Pairing } from './pairing.ts';
 
 export function offerPairing(
-  layout: Pick<Layout, 'webmail' | 'webmailOffer'>,
+  layout: Pick<Layout, 'webmail' | 'webmailPairingOffer'>,
   pairing: Pairing,
   server: Omit<BuiltInOffer, 'secret'>,
 ): Pairing {
   function offer(): void {
     // The gateway may already have recorded the previous secret.
-    const previous = readOffer(layout)?.secret;
+    const previous = readPairingOffer(layout)?.secret;
     const secret =
       previous !== undefined && hasBuiltInSecret(layout.webmail) && pairing.isRedeemable(previous)
         ? previous
         : newBuiltInSecret(layout.webmail);
-    writeDurable(layout.webmailOffer, JSON.stringify({ ...server, secret } satisfies BuiltInOffer));
+    writeDurable(layout.webmailPairingOffer, JSON.stringify({ ...server, secret } satisfies BuiltInOffer));
   }
 
   offer();
@@ -36,7 +36,7 @@ export function offerPairing(
 }
 
 /** An offer left by an earlier built-in server would let a gateway treat a separate server's mailboxes as its own. */
-export function withdrawOffer({ webmailOffer }: Pick<Layout, 'webmailOffer'>): void {
+export function withdrawOffer({ webmailPairingOffer }: Pick<Layout, 'webmailPairingOffer'>): void {
   // A separate server may have no access to the gateway's folders.
-  if (existsSync(webmailOffer)) rmSync(webmailOffer);
+  if (existsSync(webmailPairingOffer)) rmSync(webmailPairingOffer);
 }

@@ -5,7 +5,7 @@ import { deriveSignInKeys } from '#node/formats/crypto/sign-in-keys.ts';
 import { exportRawPublicKey, importBoxPrivateKey } from '#node/storage/spool/sealed-box.ts';
 
 /** The methods that open an item, and the raw X25519 key that it is sealed to. */
-export interface Sealing {
+export interface SealingOptions {
   readonly signIn: readonly SignInMethod[];
   readonly publicKey: Uint8Array;
 }
@@ -46,7 +46,7 @@ export class Keyring {
    * How to seal what the user writes. A method that is weaker than the one used to sign in does not open it, nor does one that the
    * original message does not allow.
    */
-  getSealing(original: readonly SignInMethod[] = SIGN_IN_METHODS): Sealing {
+  getSealingOptions(original: readonly SignInMethod[] = SIGN_IN_METHODS): SealingOptions {
     const allowed = SIGN_IN_METHODS.filter((method) => original.includes(method));
     const signIn = allowed.slice(0, allowed.findIndex((method) => this.has(method)) + 1);
     if (signIn.length === 0) throw new Error('the session cannot open the original');

@@ -35,14 +35,14 @@ export interface MessageDocument {
   readonly title: string;
   readonly language: string;
   readonly pieces: DocumentParts;
-  readonly canBeDark: boolean;
+  readonly supportsDarkMode: boolean;
 }
 
 export function* encodeDocument(octets: Octets, document: MessageDocument): Generator<Uint8Array> {
-  const { title, language, pieces, canBeDark } = document;
+  const { title, language, pieces, supportsDarkMode } = document;
   const head =
     `<!doctype html><html dir="auto" lang="${language}"><head><meta charset="utf-8">` +
-    `<meta name="viewport" content="width=device-width, initial-scale=1"><title>${title}</title><style>${STYLE}${canBeDark ? DARK_STYLE : LIGHT_ON_DARK_STYLE}</style></head>`;
+    `<meta name="viewport" content="width=device-width, initial-scale=1"><title>${title}</title><style>${STYLE}${supportsDarkMode ? DARK_STYLE : LIGHT_ON_DARK_STYLE}</style></head>`;
   yield Buffer.from(head);
   for (const piece of pieces) {
     if (typeof piece === 'string') yield Buffer.from(piece);

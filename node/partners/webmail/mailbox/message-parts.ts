@@ -30,16 +30,16 @@ export const listMessageFiles = (
 ): readonly AttachedFile[] =>
   collectAttachedFiles(
     { octets, entity, attachOriginal: false },
-    { ...content, pictures: new Map(collectPictures(content).map((picture, i) => [`${i}`, picture])) },
-    { shownPictures: new Set(), truncatedTexts },
+    { ...content, inlineImages: new Map(collectImages(content).map((picture, i) => [`${i}`, picture])) },
+    { displayedImages: new Set(), truncatedTexts },
     PDF_LABELS[language],
   );
 
 /** The positions in `listMessageFiles` of the inline images that the text shows, such as the logo of a signature. */
 export function findEmbeddedFiles({ content }: ParsedMessage, { parts }: MessageParts): ReadonlySet<number> {
   const attached = new Set(content.attachments.map(({ entity }) => entity));
-  const shown = new Set(parts.flatMap((part) => (part.kind === 'html' ? [...part.sanitised.pictures] : [])));
-  const inline = collectPictures(content).filter((picture) => !attached.has(picture));
+  const shown = new Set(parts.flatMap((part) => (part.kind === 'html' ? [...part.sanitised.images] : [])));
+  const inline = collectImages(content).filter((picture) => !attached.has(picture));
   return new Set(
     inline.flatMap((picture, i) => (shown.has(picture) ? [content.attachments.length + i] : [])),
   );
@@ -51,9 +51,9 @@ export function replyToAddresses({ entity }: ParsedMessage): string[] {
 }
 
 /** Includes the pictures of the forwarded messages that the page shows. */
-const collectPictures = ({ pictures, displayed }: MessageContent): MimeEntity[] => [
-  ...pictures.values(),
-  ...displayed.flatMap((part) => (part.kind === 'mail' ? collectPictures(part.content) : [])),
+const collectImages = ({ inlineImages, displayed }: MessageContent): MimeEntity[] => [
+  ...inlineImages.values(),
+  ...displayed.flatMap((part) => (part.kind === 'message' ? collectImages(part.content) : [])),
 ];
 
 type LabelledRows = readonly (readonly [string, string])[];
@@ -103,29 +103,29 @@ export async function extractMessageParts(
   { language, showsRemoteImages, omitsLinkNotes }: DisplayOptions,
 ): Promise<MessageParts> {
   const parts: MessagePart[] = [];
-  const shownPictures = new Set<MimeEntity>();
+  const displayedImages = new Set<MimeEntity>();
   const truncatedTexts: MimeEntity[] = [];
   let imageBytes = 0;
 
   const createPictureResolver =
-    (pictures: MessageContent['pictures']) =>
+    (inlineImages: MessageContent['inlineImages']) =>
     (source: string): MimeEntity | undefined => {
-      const entity = findPartByCid(source, pictures);
+      const entity = findPartByCid(source, inlineImages);
       if (!entity || !isDisplayable(octets, entity)) return undefined;
       imageBytes += entity.end - entity.bodyStart;
       return imageBytes <= IMAGES_BYTES_MAX ? entity : undefined;
     };
 
-  function addText(entity: MimeEntity, pictures: MessageContent['pictures']): void {
+  function addText(entity: MimeEntity, inlineImages: MessageContent['inlineImages']): void {
     const { text, isTruncated } = readPartText(octets, entity);
     const { value, parameters } = entity.contentType;
     if (value === 'text/html') {
       const sanitised = sanitiseHtml(text, {
-        resolvePicture: createPictureResolver(pictures),
+        resolveImage: createPictureResolver(inlineImages),
         showsRemoteImages,
         omitsLinkNotes,
       });
-      for (const picture of sanitised.pictures) shownPictures.add(picture);
+      for (const picture of sanitised.images) displayedImages.add(picture);
       if (isTruncated || sanitised.isTruncated) truncatedTexts.push(entity);
       parts.push({ kind: 'html', sanitised });
       return;
@@ -141,11 +141,11 @@ export async function extractMessageParts(
 
   async function add(message: MessageContent): Promise<void> {
     for (const part of message.displayed) {
-      if (part.kind === 'mail') {
+      if (part.kind === 'message') {
         const rows = buildForwardedRows(part.content, language, PDF_LABELS[language]);
-        parts.push({ kind: 'forwarded', subject: part.content.heading.subject, rows });
+        parts.push({ kind: 'forwarded', subject: part.content.headers.subject, rows });
         await add(part.content);
-      } else if (part.kind === 'text') addText(part.entity, message.pictures);
+      } else if (part.kind === 'text') addText(part.entity, message.inlineImages);
       else if (part.kind === 'picture') {
         if (isDisplayable(octets, part.entity)) parts.push({ kind: 'picture', entity: part.entity });
       } else {
@@ -162,7 +162,7 @@ export async function extractMessageParts(
   }
   await add(content);
   const isEmbeddedInText = (part: MessagePart): boolean =>
-    part.kind === 'picture' && shownPictures.has(part.entity);
+    part.kind === 'picture' && displayedImages.has(part.entity);
   return { parts: parts.filter((part) => !isEmbeddedInText(part)), truncatedTexts };
 }
 
@@ -190,5 +190,5 @@ export function parseMessage(octets: Octets): ParsedMessage | null {
 
 function tryParseMime(octets: Octets): MimeEntity | null {
   const parsed = parseMime(octets);
-  return parsed.kind === 'failed' ? null : parsed.mail;
+  return parsed.kind === 'failed' ? null : parsed.value;
 }

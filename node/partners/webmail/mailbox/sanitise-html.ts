@@ -18,7 +18,7 @@ export interface SanitisedHtml {
   readonly isTruncated: boolean;
   /** Remote images were blocked. */
   readonly hasBlockedImages: boolean;
-  readonly pictures: ReadonlySet<MimeEntity>;
+  readonly images: ReadonlySet<MimeEntity>;
   /** It specifies colours, so it almost certainly expects a white background. */
   readonly hasColours: boolean;
   readonly hasTables: boolean;
@@ -28,7 +28,7 @@ export interface SanitisedHtml {
 
 export interface SanitiserOptions {
   /** Resolves a `cid:` URL to one of the message's images. */
-  resolvePicture(source: string): MimeEntity | undefined;
+  resolveImage(source: string): MimeEntity | undefined;
   readonly showsRemoteImages: boolean;
   /** Shows a link's destination only as its title, as a mail client does. */
   readonly omitsLinkNotes?: boolean | undefined;
@@ -75,7 +75,7 @@ export function sanitiseHtml(html: string, options: SanitiserOptions): Sanitised
 
 class Sanitiser implements SanitisedHtml {
   readonly pieces: (string | MimeEntity)[] = [];
-  readonly pictures = new Set<MimeEntity>();
+  readonly images = new Set<MimeEntity>();
   isTruncated = false;
   hasBlockedImages = false;
   hasColours = false;
@@ -210,9 +210,9 @@ class Sanitiser implements SanitisedHtml {
       else this.pieces.push(` ${key}="${escapeHtml(source.replace(/^(?:http:)?\/\//i, 'https://'))}"`);
       return this.#options.showsRemoteImages;
     }
-    const entity = this.#options.resolvePicture(source);
+    const entity = this.#options.resolveImage(source);
     if (!entity) return false;
-    this.pictures.add(entity);
+    this.images.add(entity);
     this.pieces.push(` ${key}="`, entity, '"');
     return true;
   }

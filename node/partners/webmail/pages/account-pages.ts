@@ -61,12 +61,16 @@ ${
 }</li>`;
 }
 
-export function deletePage(pageContext: PageContext, formToken: string, isWrong: boolean): string {
+export function deletePage(
+  pageContext: PageContext,
+  formToken: string,
+  isPasswordIncorrect: boolean,
+): string {
   const t = webmailTexts(pageContext.language);
   return page(
     pageContext,
     t('account.deleteTitle'),
-    html`${isWrong ? alertBox(t('account.wrongCurrentPassword')) : null}
+    html`${isPasswordIncorrect ? alertBox(t('account.wrongCurrentPassword')) : null}
 <p>${t('account.deleteLead')}</p>
 <form method="post" class="stack">
 ${tokenField(formToken)}

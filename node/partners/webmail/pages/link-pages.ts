@@ -3,7 +3,7 @@ import { CODE_VALID_MINUTES } from '#domain/partners/one-time-code.ts';
 import { alertBox, type PageContext, page } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import { codeField, passwordField } from '#node/partners/page-kit/secret-fields.ts';
-import type { LinkCard } from '#node/partners/webmail/protocol/message-link.ts';
+import type { LinkPayload } from '#node/partners/webmail/protocol/message-link.ts';
 import type { CodeMethod } from '#node/partners/webmail/protocol/sign-in-requests.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 import { problemBox, type SignInError } from './sign-in-pages.ts';
@@ -11,7 +11,7 @@ import { problemBox, type SignInError } from './sign-in-pages.ts';
 export interface LinkView {
   readonly pageContext: PageContext;
   readonly token: string;
-  readonly card: LinkCard;
+  readonly card: LinkPayload;
   /** The sign-in methods that the page offers. */
   readonly codeMethods: readonly CodeMethod[];
   readonly hasPassword: boolean;
@@ -22,7 +22,7 @@ export interface LinkView {
   readonly signedInAs: string | null;
 }
 
-const senderLabel = ({ senderName, grant }: LinkCard): string => senderName || grant.sender;
+const senderLabel = ({ senderName, grant }: LinkPayload): string => senderName || grant.sender;
 
 /** The first button is the primary one. The number is known only once a code is sent, because an operator can correct it. */
 function codeButtons({ pageContext, card, codeMethods }: LinkView): Html {

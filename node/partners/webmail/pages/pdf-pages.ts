@@ -3,14 +3,14 @@ import { askSenderForm } from '#node/partners/page-kit/ask-sender.ts';
 import { alertBox, type PageContext, page } from '#node/partners/page-kit/frame.ts';
 import { type Html, html } from '#node/partners/page-kit/html.ts';
 import { passwordField } from '#node/partners/page-kit/secret-fields.ts';
-import type { PdfCard } from '#node/partners/webmail/protocol/pdf-link.ts';
+import type { PdfLinkPayload } from '#node/partners/webmail/protocol/pdf-link.ts';
 import { webmailTexts } from '../mailbox/texts.ts';
 import { problemBox, type SignInError } from './sign-in-pages.ts';
 
 export interface PdfLinkView {
   readonly pageContext: PageContext;
   readonly token: string;
-  readonly card: PdfCard;
+  readonly card: PdfLinkPayload;
   /** How the same message opens in the recipient's account; null if it is not there. */
   readonly account: {
     readonly token: string;
@@ -21,7 +21,7 @@ export interface PdfLinkView {
   } | null;
 }
 
-export const pdfSenderLabel = ({ senderName, sender }: PdfCard): string => senderName || sender;
+export const pdfSenderLabel = ({ senderName, sender }: PdfLinkPayload): string => senderName || sender;
 
 const errorBox = (pageContext: PageContext, problem: SignInError | null): Html | null =>
   problem?.kind === 'wrong'

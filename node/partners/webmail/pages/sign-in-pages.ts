@@ -13,7 +13,7 @@ export type SignInError =
   | { readonly kind: 'wrong' | 'linkUsed' | 'busy' | 'notReady' | 'ended' | 'signedOut' | 'tooManyCodes' }
   | { readonly kind: 'otherMailbox' | 'messageNeedsPassword' | 'accountNeedsPassword' }
   | { readonly kind: 'expired' | 'unavailable' | 'hasTwoFactor' | 'notSent' | 'notAsked' | 'addressNeeded' }
-  | { readonly kind: 'locked' | 'tooOften'; readonly waitMs: number };
+  | { readonly kind: 'locked' | 'rateLimited'; readonly waitMs: number };
 
 /** Shown as a note rather than as an error. */
 const INFORMATIONAL_KINDS: readonly SignInError['kind'][] = [

@@ -17,7 +17,7 @@ const offerSchema = z.object({
 export type BuiltInOffer = z.infer<typeof offerSchema>;
 
 /** Null if no built-in server has run here. */
-export const readOffer = (layout: Pick<Layout, 'webmailOffer'>): BuiltInOffer | null =>
-  readJsonFile(layout.webmailOffer, offerSchema);
+export const readPairingOffer = (layout: Pick<Layout, 'webmailPairingOffer'>): BuiltInOffer | null =>
+  readJsonFile(layout.webmailPairingOffer, offerSchema);
 
 export const loopbackUrl = (port: number): string => `http://127.0.0.1:${port}/`;

@@ -1,5 +1,5 @@
 /**
- * The link that leads a recipient to one message: `URL/m/<token>`. A webmail server stores only the token's digest, and a card:
+ * The link that leads a recipient to one message: `URL/m/<token>`. A webmail server stores only the token's digest, and a payload (`card`):
  * a small record, encrypted under the token, with which the page names the sender and offers the right sign-in
  * methods. The link alone gives no access to the message.
  */
@@ -33,7 +33,7 @@ export const grantSchema = z.object({
 export type Grant = z.infer<typeof grantSchema>;
 
 /** A storage format: fields may only be added. */
-const cardSchema = z.object({
+const linkPayloadSchema = z.object({
   address: z.string(),
   /** Empty if the message has no display name. */
   senderName: z.string(),
@@ -42,7 +42,7 @@ const cardSchema = z.object({
   grant: grantSchema,
 });
 
-export type LinkCard = z.infer<typeof cardSchema>;
+export type LinkPayload = z.infer<typeof linkPayloadSchema>;
 
 export interface LinkedMailbox {
   /** The webmail URL. */
@@ -69,24 +69,28 @@ export const messageLink = ({ url, linkKey, record }: LinkedMailbox, item: strin
 
 export const linkDigest = (token: string): string => hash('sha256', `link digest ${token}`).slice(0, 32);
 
-const cardKey = (token: string): Buffer => hash('sha256', `link card ${token}`, 'buffer');
+const payloadKey = (token: string): Buffer => hash('sha256', `link card ${token}`, 'buffer');
 
-export function sealCard(card: object, token: string): string {
+export function encryptLinkPayload(payload: object, token: string): string {
   const nonce = randomBytes(NONCE_BYTES);
-  const cipher = createCipheriv('aes-256-gcm', cardKey(token), nonce);
-  const parts = [nonce, cipher.update(JSON.stringify(card), 'utf8'), cipher.final(), cipher.getAuthTag()];
+  const cipher = createCipheriv('aes-256-gcm', payloadKey(token), nonce);
+  const parts = [nonce, cipher.update(JSON.stringify(payload), 'utf8'), cipher.final(), cipher.getAuthTag()];
   return Buffer.concat(parts).toString('base64url');
 }
 
-export const openCard = (sealed: string, token: string): LinkCard | null =>
-  openCardAs(cardSchema, sealed, token);
+export const decryptLinkPayload = (sealed: string, token: string): LinkPayload | null =>
+  decryptLinkPayloadAs(linkPayloadSchema, sealed, token);
 
-/** Returns null if the card is damaged, or of another kind. */
-export function openCardAs<Card>(schema: z.ZodType<Card>, sealed: string, token: string): Card | null {
+/** Returns null if the payload is damaged, or of another kind. */
+export function decryptLinkPayloadAs<Payload>(
+  schema: z.ZodType<Payload>,
+  sealed: string,
+  token: string,
+): Payload | null {
   const bytes = Buffer.from(sealed, 'base64url');
   try {
     const nonce = bytes.subarray(0, NONCE_BYTES);
-    const decipher = createDecipheriv('aes-256-gcm', cardKey(token), nonce, { authTagLength: TAG_BYTES });
+    const decipher = createDecipheriv('aes-256-gcm', payloadKey(token), nonce, { authTagLength: TAG_BYTES });
     decipher.setAuthTag(bytes.subarray(-TAG_BYTES));
     const text = Buffer.concat([decipher.update(bytes.subarray(NONCE_BYTES, -TAG_BYTES)), decipher.final()]);
     return schema.parse(JSON.parse(text.toString('utf8')));

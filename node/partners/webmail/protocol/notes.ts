@@ -20,7 +20,7 @@ const resultFields = {
 /** How long an emailed code is valid. */
 export const EMAIL_CODE_VALID_MINUTES = 10;
 
-export const noteSchema = z.discriminatedUnion('note', [
+export const notificationSchema = z.discriminatedUnion('note', [
   /** The partner chose a password, so the gateway-issued one no longer opens the mailbox. */
   z.strictObject({
     note: z.literal('password-chosen'),
@@ -57,7 +57,7 @@ export const noteSchema = z.discriminatedUnion('note', [
   z.strictObject({ note: z.literal('closed'), ...commonFields }),
 ]);
 
-export type Note = z.infer<typeof noteSchema>;
+export type Note = z.infer<typeof notificationSchema>;
 
 /** Header of the sealed file of a note. */
 export interface NoteHeader {

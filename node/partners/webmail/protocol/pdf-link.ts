@@ -1,6 +1,6 @@
 /**
  * The short link to the online copy of a PDF message, `URL/p/<token>`, and the requests that its pages make. The link works
- * like that of a webmail message (message-link.ts), but with a card of its own.
+ * like that of a webmail message (message-link.ts), but with a payload of its own.
  */
 import { z } from 'zod';
 import type { GatewayRequest } from './gateway-request.ts';
@@ -12,7 +12,7 @@ export const PDF_LINK_PATH = 'p';
 const proofSchema = z.string().max(4000);
 
 /** A storage format: fields may only be added. */
-export const pdfCardSchema = z.object({
+export const pdfLinkPayloadSchema = z.object({
   mailbox: z.string(),
   sender: z.string(),
   /** Empty if the message has no display name. */
@@ -25,14 +25,14 @@ export const pdfCardSchema = z.object({
   accountLink: z.string().regex(LINK_TOKEN).optional(),
 });
 
-export type PdfCard = z.infer<typeof pdfCardSchema>;
+export type PdfLinkPayload = z.infer<typeof pdfLinkPayloadSchema>;
 
 type ProofRequest = GatewayRequest<{ proof: string }, boolean>;
 
 const params = z.object({ proof: proofSchema });
 
 /** True once the sender has been notified that the recipient has forgotten the password. */
-export const ASK_PDF_SENDER: ProofRequest = { name: 'ask-pdf-sender', params, result: z.boolean() };
+export const REQUEST_PDF_PASSWORD: ProofRequest = { name: 'ask-pdf-sender', params, result: z.boolean() };
 
 /** Whether the PDF's password still allows replies in webmail. */
 export const MAY_REPLY_TO_PDF: ProofRequest = { name: 'may-reply-to-pdf', params, result: z.boolean() };

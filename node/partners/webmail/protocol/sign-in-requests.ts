@@ -87,7 +87,7 @@ export const VERIFY_SHORT_PASSWORD = defineRequest(
  * Asks a sender to issue a new password: the sender in `grant`, or else the one who received the last
  * password. Without a grant, the response does not reveal whether the address has an account.
  */
-export const ASK_FOR_PASSWORD = defineRequest(
+export const REQUEST_PASSWORD_RESET = defineRequest(
   'ask-for-password',
   z.object({ address: z.string().max(320), grant: grantSchema.optional() }),
   z.object({ isAsked: z.boolean() }),

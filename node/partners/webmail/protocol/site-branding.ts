@@ -1,5 +1,5 @@
 /** Selects the branding and URL of a webmail page from the shared settings. */
-import { canonicalDomain, domainOf } from '#domain/formats/address/address.ts';
+import { canonicalDomain, getDomain } from '#domain/formats/address/address.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { Branding } from '#node/partners/page-kit/branding.ts';
 import type { SharedSettings, Site } from './shared-settings.ts';
@@ -28,7 +28,7 @@ export function selectBranding(
   shared: Pick<SharedSettings, 'url' | 'looks' | 'sites'>,
   { language, host, domain = '' }: BrandingRequest,
 ): Branding {
-  const name = domainOf(domain).toLowerCase();
+  const name = getDomain(domain).toLowerCase();
   const domainSite = shared.sites?.find(({ domains }) => domains.includes(name));
   const site = domainSite ?? findSiteByHost(shared, host) ?? shared.sites?.[0];
   if (!site) return shared.looks[language];
@@ -51,7 +51,7 @@ export const siteUrlForHost = (
 
 /** The mail domain in a From field or an address, if it is one of ours. */
 export function findOwnDomain({ domains }: Pick<SharedSettings, 'domains'>, from = ''): string | undefined {
-  const domain = canonicalDomain(domainOf(from).replace(/>\s*$/, ''));
+  const domain = canonicalDomain(getDomain(from).replace(/>\s*$/, ''));
   return domain !== null && domains.includes(domain) ? domain : undefined;
 }
 

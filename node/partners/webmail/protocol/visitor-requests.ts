@@ -23,8 +23,8 @@ const contactFields = {
 };
 
 /** A visitor's credential for writing: the ticket for a correct code, or the token of an upload link. */
-const passSchema = z.union([z.object({ ticket: sealedSchema }), z.object({ link: uploadToken })]);
-export type VisitorPass = z.infer<typeof passSchema>;
+const credentialSchema = z.union([z.object({ ticket: sealedSchema }), z.object({ link: uploadToken })]);
+export type VisitorCredential = z.infer<typeof credentialSchema>;
 
 /** Emails a code to the address that a visitor entered. */
 export const SEND_CONTACT_CODE = {
@@ -58,9 +58,9 @@ export type OpenPass = z.infer<typeof openPassSchema>;
 /** `domain` selects the branding, and is absent for an unknown link. */
 const closedPassSchema = z.object({ kind: z.literal('closed'), domain: z.string().optional() });
 
-export const OPEN_PASS = {
+export const VERIFY_VISITOR_PASS = {
   name: 'contact.openPass',
-  params: z.object({ pass: passSchema }),
+  params: z.object({ pass: credentialSchema }),
   result: z.union([openPassSchema, closedPassSchema]),
 };
 
@@ -68,7 +68,7 @@ export const OPEN_PASS = {
 export const ADMIT_MESSAGE = {
   name: 'contact.admit',
   params: z.object({
-    pass: passSchema,
+    pass: credentialSchema,
     id: z.string().length(26),
     sizeBytes: z.number().int().nonnegative(),
     peer,

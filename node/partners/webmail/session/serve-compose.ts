@@ -89,8 +89,8 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     const leftOut = composeView.formatUnreachableRecipients(kind, original);
     let submittedForm = EMPTY_FORM;
     const upload = newUploadId();
-    const { getUploads, drafts, collectedIds, getSealing } = getComposer(session);
-    const { signIn, publicKey } = await getSealing(name);
+    const { getUploads, drafts, collectedIds, getSealingOptions } = getComposer(session);
+    const { signIn, publicKey } = await getSealingOptions(name);
     const uploaded = await receiveUpload(request.raw, request.headers, {
       file: (await getUploads()).createMessage(
         upload,

@@ -19,7 +19,7 @@ async function saveIndex(session: Session): Promise<void> {
   if (!created) return;
   const upload = newUploadId();
   const header = buildSentHeader(EMPTY_FORM, '', created.content.length, 0); // A placeholder that is never read.
-  const { signIn, publicKey } = session.keyring.getSealing();
+  const { signIn, publicKey } = session.keyring.getSealingOptions();
   const uploads = await getComposer(session).getUploads();
   await uploads.writeDraft(upload, header, created.content, publicKey);
   await session.parent.saveDraft({ name: `c.${upload}`, baseVersion: 0, upload, signIn });
@@ -131,7 +131,7 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
     if (!readVerifiedForm(request, session)) return reply.code(403).send();
     const [message] = await findMessages([request.params.name]);
     if (!message) return sendNotFound(session, request, reply);
-    await parent.setUnread({ name: message.row.name, is: true });
+    await parent.setUnread({ name: message.row.name, isUnread: true });
     return reply.redirect('../../inbox', 303);
   });
 }

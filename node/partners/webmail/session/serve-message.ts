@@ -59,7 +59,7 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
       const text =
         parsed && (await extractMessageParts(parsed, { language: pageContext.language, showsRemoteImages }));
       const isReread = isOpenedByReader(request) && name.startsWith('m.') && row.readAtMs !== undefined;
-      if (isReread && isShownAsUnread(row)) await parent.setUnread({ name, is: false });
+      if (isReread && isShownAsUnread(row)) await parent.setUnread({ name, isUnread: false });
       const page = messagePage(pageContext, {
         name,
         header,
@@ -93,7 +93,7 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
       const part = parts.filter(({ kind }) => kind === 'html')[Number(request.params.number)];
       if (!parsed || part?.kind !== 'html') return sendNotFound(session, request, reply);
       const { pieces, hasColours } = part.sanitised;
-      const document = { title: '', language, pieces, canBeDark: !hasColours };
+      const document = { title: '', language, pieces, supportsDarkMode: !hasColours };
       return reply
         .headers(documentHeaders(showsRemoteImages))
         .send(stream(encodeDocument(parsed.octets, document)));
@@ -118,7 +118,7 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
         [labels.attachments, names.join('\n')],
       ])}<hr>`;
       const pieces = [heading.text, ...renderPartsForPrinting(text.parts, language)];
-      const document = { title: title.text, language, pieces, canBeDark: false };
+      const document = { title: title.text, language, pieces, supportsDarkMode: false };
       return reply.headers(documentHeaders(false)).send(stream(encodeDocument(parsed.octets, document)));
     }),
   );

@@ -66,7 +66,7 @@ export interface SessionCalls extends ItemCalls, ComposeCalls, RelayCall {
   /** Why a message is not among the items; null if its reader deleted it, or it is unknown. */
   getRemovalReason(params: { readonly name: string }): Promise<Removal | null>;
   /** Marks a message as unread or read for the reader only. */
-  setUnread(params: { readonly name: string; readonly is: boolean }): Promise<void>;
+  setUnread(params: { readonly name: string; readonly isUnread: boolean }): Promise<void>;
   /** Stores a new password, and ends the mailbox's other sessions. */
   setPassword(params: { readonly lock: PasswordLock }): Promise<void>;
   /** Both factors were verified. `about` is the encrypted browser and IP address, for the sign-in history. */

@@ -10,7 +10,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
-import { encryptWithPassword, openWithPassword } from '#node/formats/crypto/password-lock.ts';
+import { decryptWithPassword, encryptWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { html } from '#node/partners/page-kit/html.ts';
 import { acceptForms, relativeRoot, requestPath, sendError, sendPage } from '#node/partners/page-kit/http.ts';
 import { Keyring } from '#node/partners/webmail/mailbox/keyring.ts';
@@ -100,7 +100,7 @@ export async function serveSession(
     async verifyPassword(password) {
       guesses += 1; // Count the attempt before checking it, so that concurrent attempts gain nothing.
       if (guesses > GUESSES_MAX || lock === null) return false;
-      const isCorrect = (await openWithPassword(password, lock)) !== null;
+      const isCorrect = (await decryptWithPassword(password, lock)) !== null;
       if (isCorrect) guesses = 0;
       else if (guesses >= GUESSES_MAX) setTimeout(() => process.exit(0), EXIT_DELAY_MS);
       return isCorrect;

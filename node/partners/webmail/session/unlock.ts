@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
 import { isShortPassword } from '#domain/partners/webmail/short-password.ts';
-import { encryptWithPassword, openWithPassword } from '#node/formats/crypto/password-lock.ts';
+import { decryptWithPassword, encryptWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { callGateway } from '#node/partners/webmail/protocol/gateway-request.ts';
 import {
   type EnteredCode,
@@ -23,7 +23,7 @@ export async function unlockWithPassword(
   { lock, shared, mailbox, mustChangePassword }: SessionConfig,
   password: string,
 ): Promise<{ readonly key: Buffer; readonly lock: PasswordLock } | SignInRefusal> {
-  const key = await openWithPassword(password, lock ?? (await DUMMY_LOCK));
+  const key = await decryptWithPassword(password, lock ?? (await DUMMY_LOCK));
   if (key !== null && lock !== null) return { key, lock };
   if (!shared.hasShortPasswords || !isShortPassword(password)) return 'wrong';
   // A gateway is asked for every account, so that the response does not reveal which ones have a short password.

@@ -53,7 +53,7 @@ export interface FailedSignIns {
   recordFailure(account: string, network: string, nowMs: number): void;
   recordSuccess(account: string, nowMs: number): void;
   /** For replication. Returns everything if the cursor is empty or too old. */
-  listSince(mark: string): NewFailures;
+  listSince(cursor: string): NewFailures;
   merge(other: Failures, nowMs: number): void;
   /** Flushes pending changes. */
   close(): void;

@@ -19,14 +19,14 @@ import {
   ADMIT_MESSAGE,
   type OpenPass,
   type ResultOf,
-  type VisitorPass,
+  type VisitorCredential,
 } from '#node/partners/webmail/protocol/visitor-requests.ts';
 import { deriveId } from '#node/storage/spool/spool-id.ts';
 import { SpoolError, type SpoolWriter } from '#node/storage/spool/spool-writer.ts';
 import type { VisitorSite } from './visitor-site.ts';
 
 export interface VisitorFormContext {
-  readonly pass: VisitorPass;
+  readonly pass: VisitorCredential;
   /** The gateway's validation of `pass`, with the sender and recipient that it allows. */
   readonly validatedPass: OpenPass;
   readonly language: Language;

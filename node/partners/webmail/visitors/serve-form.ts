@@ -6,9 +6,9 @@ import { sendPage } from '#node/partners/page-kit/http.ts';
 import { readFields } from '#node/partners/page-kit/upload.ts';
 import { newUploadId } from '#node/partners/webmail/compose/drafts.ts';
 import {
-  OPEN_PASS,
   type OpenPass,
-  type VisitorPass,
+  VERIFY_VISITOR_PASS,
+  type VisitorCredential,
 } from '#node/partners/webmail/protocol/visitor-requests.ts';
 import { toNetworkKey } from '#node/platform/auth/lockout.ts';
 import { createMessageReceiver } from './receive-message.ts';
@@ -23,7 +23,7 @@ const POSTS_PER_NETWORK_MAX = 5;
 
 export interface FormTarget {
   /** The upload link or contact ticket that lets the visitor write; null if there is none. */
-  readonly pass: VisitorPass | null;
+  readonly pass: VisitorCredential | null;
   /** These paths are relative to the root. `startPath` confirms the address again, and is null for an upload link. */
   readonly path: string;
   readonly sentPath: string;
@@ -79,7 +79,7 @@ export function createFormHandler(site: VisitorSite): ServeForm {
 
   async function serveOpen(
     formRequest: FormRequest,
-    pass: VisitorPass,
+    pass: VisitorCredential,
     validatedPass: OpenPass,
     { nameKey, spoolKey, filesMax, attachmentsBytesMax }: VisitorSettings,
   ): Promise<FastifyReply> {
@@ -116,7 +116,7 @@ export function createFormHandler(site: VisitorSite): ServeForm {
     const settings = await site.settings();
     const isEnabled = pass !== null && ('link' in pass ? settings?.contact?.uploadLinks : settings?.contact);
     const validatedPass = isEnabled
-      ? await site.call(request, OPEN_PASS, { pass })
+      ? await site.call(request, VERIFY_VISITOR_PASS, { pass })
       : ({ kind: 'closed' } as const);
     if (validatedPass?.kind === 'open' && pass && settings)
       return serveOpen(formRequest, pass, validatedPass, settings);

@@ -2,7 +2,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { acceptForms, sendPage } from '#node/partners/page-kit/http.ts';
 import { UPLOAD_TOKEN } from '#node/partners/webmail/protocol/visitor-links.ts';
-import { MANAGE_UPLOAD_LINK, OPEN_PASS } from '#node/partners/webmail/protocol/visitor-requests.ts';
+import { MANAGE_UPLOAD_LINK, VERIFY_VISITOR_PASS } from '#node/partners/webmail/protocol/visitor-requests.ts';
 import { serveContact } from './serve-contact.ts';
 import { createFormHandler } from './serve-form.ts';
 import { problemPage, revokePage, sentPage } from './visitor-pages.ts';
@@ -34,7 +34,7 @@ export function serveVisitors(root: FastifyInstance, dependencies: FrontEndDepen
       const { token } = request.params;
       const path = `upload/${encodeURIComponent(token)}`;
       const validatedPass = UPLOAD_TOKEN.test(token)
-        ? await site.call(request, OPEN_PASS, { pass: { link: token } })
+        ? await site.call(request, VERIFY_VISITOR_PASS, { pass: { link: token } })
         : null;
       const domain = validatedPass?.kind === 'open' ? validatedPass.to : validatedPass?.domain;
       const context = await site.loadPageContext(request, `${path}/sent`, domain);

@@ -20,7 +20,7 @@ type AcmeServer = Pick<ExternalIssuer, 'url' | 'trust' | 'user'>;
 export class AcmeError extends Error {
   readonly response: IssuerFailure;
   constructor(response: IssuerFailure) {
-    super(response.why);
+    super(response.reason);
     this.response = response;
   }
 }
@@ -80,7 +80,7 @@ export async function openSession(
       const header = toBase64UrlJson({ alg: 'ES256', ...identity, nonce, url });
       const body = payload === null ? '' : toBase64UrlJson(payload);
       const signature = sign('sha256', Buffer.from(`${header}.${body}`), {
-        key: key.secret,
+        key: key.privateKey,
         dsaEncoding: 'ieee-p1363',
       });
       const jws = { protected: header, payload: body, signature: signature.toString('base64url') };
@@ -108,12 +108,12 @@ export async function readDirectory(exchange: Exchange, url: string): Promise<Ac
   const directory = directorySchema.safeParse(parseJsonBody(response));
   if (response.status === 200 && directory.success) return directory.data;
   const reason = `no ACME directory found at this URL (HTTP status ${response.status})`;
-  throw new AcmeError({ kind: 'failed', why: reason });
+  throw new AcmeError({ kind: 'failed', reason });
 }
 
 /** For a problem that affects all requests, not just this user's. */
 export function toAcmeError({ reason, retryAtMs }: Problem): AcmeError {
-  return new AcmeError({ kind: 'failed', why: reason, ...(retryAtMs !== null && { askAtMs: retryAtMs }) });
+  return new AcmeError({ kind: 'failed', reason, ...(retryAtMs !== null && { askAtMs: retryAtMs }) });
 }
 
 export function parseJsonBody({ bytes }: HttpResponse): unknown {
@@ -138,12 +138,12 @@ export function createHttpExchange(
       bytesMax: RESPONSE_BYTES_MAX,
     });
     if (result.kind === 'ok') return result;
-    throw new AcmeError({ kind: 'failed', why: result.detail });
+    throw new AcmeError({ kind: 'failed', reason: result.detail });
   };
 }
 
 interface AccountKey {
-  readonly secret: KeyObject;
+  readonly privateKey: KeyObject;
   readonly jwk: JsonWebKey;
   readonly thumbprint: string;
 }
@@ -156,7 +156,7 @@ export async function loadAccountKey(
   const { crv, kty, x, y, d } = JSON.parse(Buffer.from(data).toString('utf8')) as JsonWebKey;
   const jwk = { crv, kty, x, y }; // In the order that RFC 7638 §3 hashes.
   const thumbprint = createHash('sha256').update(JSON.stringify(jwk)).digest('base64url');
-  return { secret: createPrivateKey({ key: { ...jwk, d }, format: 'jwk' }), jwk, thumbprint };
+  return { privateKey: createPrivateKey({ key: { ...jwk, d }, format: 'jwk' }), jwk, thumbprint };
 }
 
 /** §7.3, with an external account binding (§7.3.4) if the CA requires one. */

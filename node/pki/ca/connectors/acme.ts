@@ -85,7 +85,7 @@ const revoke: NonNullable<Connector['revoke']> = async (ports, issuer, { certifi
   if (!issuer.account) throw new Error('the ACME CA has no account');
   try {
     const session = await openSession(ports, issuer, issuer.account);
-    if (!session.revokeCert) return { kind: 'refused', why: 'the ACME server does not offer revocation' };
+    if (!session.revokeCert) return { kind: 'refused', reason: 'the ACME server does not offer revocation' };
     const request = { certificate: Buffer.from(certificate.der).toString('base64url') };
     let result = await session.post(session.revokeCert, { ...request, reason: REASON_CODES[reason] });
     if (!result.ok && result.problem.type === 'badRevocationReason')
@@ -95,7 +95,7 @@ const revoke: NonNullable<Connector['revoke']> = async (ports, issuer, { certifi
     const { problem } = result;
     // `unauthorized` concerns only this certificate here.
     if (problem.status >= 400 && problem.status < 500 && problem.status !== 429)
-      return { kind: 'refused', why: problem.reason };
+      return { kind: 'refused', reason: problem.reason };
     throw toAcmeError(problem);
   } catch (error) {
     if (error instanceof AcmeError) return error.response;
@@ -126,7 +126,7 @@ async function resumeOrder(attempt: Attempt): Promise<IssuerResponse> {
   if (!stored || !order) return placeOrder(attempt, 'octets');
   if (order.status !== 'invalid') return advanceOrder(attempt, stored, order);
   if (stored.answered && stored.joined === 'octets') return placeOrder(attempt, 'text');
-  return { kind: 'refused', why: await invalidOrderReason(attempt, order) };
+  return { kind: 'refused', reason: await invalidOrderReason(attempt, order) };
 }
 
 async function placeOrder(attempt: Attempt, joined: StoredOrder['joined']): Promise<IssuerResponse> {
@@ -140,7 +140,7 @@ async function placeOrder(attempt: Attempt, joined: StoredOrder['joined']): Prom
   // Record the new order first: reading the authorization triggers the email, which would otherwise be answered for the
   // previous order. If a CA keeps forgetting orders, new ones are placed with increasing delay.
   const since = joined === 'text' && { sinceMs: attempt.atMs };
-  return { kind: 'later', askAtMs: attempt.atMs, resume: serializeOrder(stored), ...since };
+  return { kind: 'pending', askAtMs: attempt.atMs, resume: serializeOrder(stored), ...since };
 }
 
 async function advanceOrder(attempt: Attempt, stored: StoredOrder, order: Order): Promise<IssuerResponse> {
@@ -148,7 +148,7 @@ async function advanceOrder(attempt: Attempt, stored: StoredOrder, order: Order)
     case 'pending':
       return completeChallenge(attempt, stored, order);
     case 'ready': {
-      const csr = Buffer.from(attempt.enrolment.request).toString('base64url');
+      const csr = Buffer.from(attempt.enrolment.csr).toString('base64url');
       const next = parseOrder(attempt, await post(attempt, order.finalize, { csr }));
       // If the order is still `ready`, give the CA time before finalising again.
       return next.status === 'ready' ? pollLater(attempt, stored, next) : advanceOrder(attempt, stored, next);
@@ -161,7 +161,7 @@ async function advanceOrder(attempt: Attempt, stored: StoredOrder, order: Order)
       return { kind: 'issued', certificates: readCertificateFile(response.bytes).map(({ der }) => der) };
     }
     case 'invalid':
-      return { kind: 'refused', why: await invalidOrderReason(attempt, order) };
+      return { kind: 'refused', reason: await invalidOrderReason(attempt, order) };
   }
 }
 
@@ -181,7 +181,7 @@ async function completeChallenge(
   if (status === 'valid') return pollLater(attempt, stored, order);
   const found = challenges.flatMap((item) => mailChallengeSchema.safeParse(item).data ?? []);
   if (!found[0])
-    throw new AcmeError({ kind: 'failed', why: 'the server offers no email challenge (RFC 8823)' });
+    throw new AcmeError({ kind: 'failed', reason: 'the server offers no email challenge (RFC 8823)' });
   const { url, from, token } = found[0];
   return pollLater(attempt, { ...stored, challenge: { url, from, token } }, retry);
 }
@@ -193,7 +193,7 @@ function pollLater(
 ): IssuerResponse {
   const resume = serializeOrder(stored);
   const since = stored.answered && { sinceMs: stored.answered.atMs };
-  return { kind: 'later', askAtMs: retryAtMs ?? atMs + ORDER_POLL_MS, resume, ...since };
+  return { kind: 'pending', askAtMs: retryAtMs ?? atMs + ORDER_POLL_MS, resume, ...since };
 }
 
 /** Returns null if the CA no longer knows the order. */
@@ -230,7 +230,7 @@ async function post({ session }: Attempt, url: string, payload: object | null): 
   const { problem } = result;
   throw isServerProblem(problem)
     ? toAcmeError(problem)
-    : new AcmeError({ kind: 'refused', why: problem.reason });
+    : new AcmeError({ kind: 'refused', reason: problem.reason });
 }
 
 const isServerProblem = ({ status, type }: Problem): boolean =>
@@ -243,4 +243,4 @@ function parseOrder({ atMs }: Attempt, response: HttpResponse): Order {
 }
 
 const invalidResponseError = (): AcmeError =>
-  new AcmeError({ kind: 'failed', why: 'the response is not valid ACME (RFC 8555)' });
+  new AcmeError({ kind: 'failed', reason: 'the response is not valid ACME (RFC 8555)' });

@@ -35,8 +35,8 @@ export interface EnrolmentRequest {
   readonly givenName?: string | undefined;
   readonly surname?: string | undefined;
   /** PKCS#10, DER. Identical on every retry, so it also identifies the order. */
-  readonly request: Uint8Array;
-  /** The key of `request`. */
+  readonly csr: Uint8Array;
+  /** The key of `csr`. */
   readonly keyId: string;
   /** The user's certificate from this issuer, if it has the same names as the request. */
   readonly previous: DecryptionKey | null;
@@ -52,11 +52,11 @@ export type IssuerResponse =
    * Pending, for example until someone approves it. `resume` is passed to the next attempt. `sinceMs` is when the
    * pending step began (by default, with the request); the longer it takes, the less often it is polled.
    */
-  | { readonly kind: 'later'; readonly askAtMs: number; readonly resume: string; readonly sinceMs?: number }
+  | { readonly kind: 'pending'; readonly askAtMs: number; readonly resume: string; readonly sinceMs?: number }
   /** This request was rejected; other users' requests may succeed. */
-  | { readonly kind: 'refused'; readonly why: string }
+  | { readonly kind: 'refused'; readonly reason: string }
   /** No request can succeed now: no connection, a wrong password or a server error. `askAtMs` is the server's retry time. */
-  | { readonly kind: 'failed'; readonly why: string; readonly askAtMs?: number };
+  | { readonly kind: 'failed'; readonly reason: string; readonly askAtMs?: number };
 
 export type IssuerFailure = Extract<IssuerResponse, { kind: 'refused' | 'failed' }>;
 
@@ -64,7 +64,7 @@ export type RevocationResponse =
   /** Also if the certificate was already revoked. */
   | { readonly kind: 'revoked' }
   /** The CA has the request, but has not carried it out yet. */
-  | { readonly kind: 'pending'; readonly why: string }
+  | { readonly kind: 'pending'; readonly reason: string }
   /** `refused` applies to this certificate; `failed` may apply to all certificates. */
   | IssuerFailure;
 

@@ -96,7 +96,7 @@ async function createClient(ports: ConnectorPorts, issuer: ExternalIssuer): Prom
 const readOrder = async (call: Call, name: string | number, rejection?: 'refused'): Promise<Order> =>
   parseJsonResponse(await call('GET', `order/certificate/${name}`, rejection && { rejection }), orderSchema);
 
-async function findOrder(call: Call, { address, request }: EnrolmentRequest): Promise<Order | null> {
+async function findOrder(call: Call, { address, csr }: EnrolmentRequest): Promise<Order | null> {
   const query = new URLSearchParams({
     'filters[search]': address,
     sort: '-date_created',
@@ -106,7 +106,7 @@ async function findOrder(call: Call, { address, request }: EnrolmentRequest): Pr
   for (const listed of orders ?? []) {
     if (TERMINAL_STATUSES.includes(listed.status)) continue;
     const order = await readOrder(call, listed.id);
-    if (await mayMatchCsr(call, order, Buffer.from(request))) return order;
+    if (await mayMatchCsr(call, order, Buffer.from(csr))) return order;
   }
   return null;
 }
@@ -131,7 +131,7 @@ async function placeOrder(call: Call, issuer: ExternalIssuer, enrolment: Enrolme
   const body = {
     certificate: {
       emails: [enrolment.address],
-      csr: csrToPem(enrolment.request),
+      csr: csrToPem(enrolment.csr),
       signature_hash: 'sha256',
       usage_designation: { primary_usage: 'dual_use' },
       ...(product !== MAILBOX && { common_name_indicator: name ? 'given_name_surname' : 'email_address' }),
@@ -149,9 +149,9 @@ async function placeOrder(call: Call, issuer: ExternalIssuer, enrolment: Enrolme
 async function toIssuerResponse(call: Call, order: Order, nowMs: number): Promise<IssuerResponse> {
   const { status, certificate } = order;
   if (TERMINAL_STATUSES.includes(status))
-    return { kind: 'refused', why: `order ${order.id} has the status "${status}"` };
+    return { kind: 'refused', reason: `order ${order.id} has the status "${status}"` };
   if (status !== 'issued' || !certificate?.id)
-    return { kind: 'later', askAtMs: nowMs + POLL_MS, resume: String(order.id) };
+    return { kind: 'pending', askAtMs: nowMs + POLL_MS, resume: String(order.id) };
   return { kind: 'issued', certificates: (await download(call, certificate.id)).map(({ der }) => der) };
 }
 
@@ -159,7 +159,7 @@ async function toIssuerResponse(call: Call, order: Order, nowMs: number): Promis
 function readRevocationStatus({ status, requests }: Order): RevocationResponse | null {
   if (status === 'revoked') return { kind: 'revoked' };
   if (!requests?.some((request) => request.type === 'revoke' && request.status === 'pending')) return null;
-  return { kind: 'pending', why: 'an administrator must approve the revocation in CertCentral' };
+  return { kind: 'pending', reason: 'an administrator must approve the revocation in CertCentral' };
 }
 
 export const digicert: Connector = {
@@ -197,7 +197,9 @@ export const digicert: Connector = {
       const body = { skip_approval: true, ...(REASONS.includes(reason) && { revocation_reason: reason }) };
       await call('PUT', `order/certificate/${order.id}/revoke`, { body, rejection: 'refused' });
       const pendingReason = 'DigiCert accepted the revocation but has not completed it yet';
-      return readRevocationStatus(await readOrder(call, order.id)) ?? { kind: 'pending', why: pendingReason };
+      return (
+        readRevocationStatus(await readOrder(call, order.id)) ?? { kind: 'pending', reason: pendingReason }
+      );
     }),
 
   test: (ports, issuer) =>

@@ -59,15 +59,15 @@ const DEFAULT_RETRY_MS = HOUR_MS; // For a server that omits the mandatory Retry
 
 type Exchange = (operation: string, request?: Uint8Array) => Promise<ExchangeResult>;
 
-const enrol: Connector['enrol'] = async (ports, issuer, { request, previous, resume }) => {
+const enrol: Connector['enrol'] = async (ports, issuer, { csr, previous, resume }) => {
   const exchange = await createHttpExchange(ports, issuer);
   const submit = async (operation: string) =>
-    parseResponse(await exchange(operation, request), operation, ports, exchange);
+    parseResponse(await exchange(operation, csr), operation, ports, exchange);
   if (resume !== '') return submit(resume);
   if (previous) {
     // Many servers re-enrol only clients that present the old certificate in TLS, so fall back to a first enrolment.
     const renewed = await submit('simplereenroll');
-    if (renewed.kind === 'issued' || renewed.kind === 'later') return renewed;
+    if (renewed.kind === 'issued' || renewed.kind === 'pending') return renewed;
   }
   return submit('simpleenroll');
 };
@@ -119,20 +119,20 @@ async function parseResponse(
   { nowMs }: ConnectorPorts,
   exchange: Exchange,
 ): Promise<IssuerResponse> {
-  if (result.kind !== 'ok') return { kind: 'failed', why: result.detail };
+  if (result.kind !== 'ok') return { kind: 'failed', reason: result.detail };
   const { status } = result;
   const retryAtMs = readRetryAfter(result, nowMs());
   if (status === 202)
-    return { kind: 'later', askAtMs: retryAtMs ?? nowMs() + DEFAULT_RETRY_MS, resume: operation };
-  if (status === 401) return { kind: 'failed', why: 'the server rejected the user name or password' };
-  if (status === 404) return { kind: 'failed', why: 'no EST server found at this URL (HTTP status 404)' };
+    return { kind: 'pending', askAtMs: retryAtMs ?? nowMs() + DEFAULT_RETRY_MS, resume: operation };
+  if (status === 401) return { kind: 'failed', reason: 'the server rejected the user name or password' };
+  if (status === 404) return { kind: 'failed', reason: 'no EST server found at this URL (HTTP status 404)' };
   if (status !== 200) {
     const reason = readErrorText(result) || `the server returned HTTP status ${status}`;
-    if (status >= 400 && status < 500) return { kind: 'refused', why: reason };
-    return { kind: 'failed', why: reason, ...(retryAtMs !== null && { askAtMs: retryAtMs }) };
+    if (status >= 400 && status < 500) return { kind: 'refused', reason };
+    return { kind: 'failed', reason, ...(retryAtMs !== null && { askAtMs: retryAtMs }) };
   }
   const issued = readCertificateFile(result.bytes);
-  if (issued.length === 0) return { kind: 'refused', why: 'the response contains no certificate' };
+  if (issued.length === 0) return { kind: 'refused', reason: 'the response contains no certificate' };
   const chain = hasWholeChain(issued) ? [] : await fetchCaCertificates(exchange);
   return { kind: 'issued', certificates: [...issued, ...chain].map(({ der }) => der) };
 }

@@ -7,7 +7,7 @@ import { formatUnusableReason } from '#domain/pki/certificates/external-request.
 import { encodeDer, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
-import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import { decryptEnvelopedData } from '#node/formats/crypto/cms/open-envelope.ts';
 import type { DecryptionKey } from '#node/formats/crypto/cms/recipient-match.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import type { Signer } from '#node/formats/crypto/key-operations/port.ts';
@@ -72,7 +72,7 @@ const createSigner =
 async function enrol(context: EnrolmentContext): Promise<IssuerResponse> {
   const { ports, issuer, server, request } = context;
   const { keyId, previous, resume } = request;
-  const requested = readRequestIdentity(request.request);
+  const requested = readRequestIdentity(request.csr);
   const createNewKeyIdentity = async (): Promise<DecryptionKey> => ({
     keyId,
     certificate: await createSelfSignedCertificate(requested, ports.nowMs(), createSigner(ports, keyId)),
@@ -93,7 +93,7 @@ async function enrol(context: EnrolmentContext): Promise<IssuerResponse> {
     const renewed = await catchIssuerError(() => exchange(context, 'RenewalReq', csr, previous)).catch(
       () => null,
     );
-    if (renewed?.kind === 'issued' || renewed?.kind === 'later') return renewed;
+    if (renewed?.kind === 'issued' || renewed?.kind === 'pending') return renewed;
   }
   const { challengeUrl } = issuer;
   const password = challengeUrl ? await fetchNdesPassword(ports, issuer, challengeUrl) : staticPassword;
@@ -115,7 +115,7 @@ function buildCsr(
     extension(OID.keyUsage, usageBits('digitalSignature', 'keyEncipherment'), 'critical'),
     extension(OID.extendedKeyUsage, sequence(oid(OID.emailProtection))),
   ];
-  const request = { ...readRequestIdentity(enrolment.request), extensions, challengePassword };
+  const request = { ...readRequestIdentity(enrolment.csr), extensions, challengePassword };
   return writeCertificateRequest(request, SCEP_SCHEME, createSigner(ports, enrolment.keyId));
 }
 
@@ -127,7 +127,7 @@ async function exchange(
   key: DecryptionKey,
 ): Promise<IssuerResponse> {
   const { ports, server, request } = context;
-  const transaction = createTransaction(readRequestIdentity(request.request).publicKey);
+  const transaction = createTransaction(readRequestIdentity(request.csr).publicKey);
   const signer = { certificate: key.certificate, sign: createSigner(ports, key.keyId), atMs: ports.nowMs() };
   const message = await writePkiMessage({
     type,
@@ -141,17 +141,17 @@ async function exchange(
     // EJBCA rejects some requests with an HTTP status instead of a SCEP message.
     const isRejected = status === 400 || status === 401 || status === 403;
     const reason = `the SCEP server returned HTTP status ${status}; its log has the reason`;
-    return { kind: isRejected ? 'refused' : 'failed', why: reason };
+    return { kind: isRejected ? 'refused' : 'failed', reason };
   }
   const response = readCertRep(bytes, transaction, server.trusted);
   switch (response.status) {
     case 'invalid':
-      return { kind: 'failed', why: `the server's response ${response.reason}` };
+      return { kind: 'failed', reason: `the server's response ${response.reason}` };
     case 'pending':
-      return { kind: 'later', askAtMs: ports.nowMs() + POLL_MS, resume: request.resume || type };
+      return { kind: 'pending', askAtMs: ports.nowMs() + POLL_MS, resume: request.resume || type };
     case 'failure': {
       const cause = FAILURES.get(response.failInfo) ?? 'the CA denied the request';
-      return { kind: 'refused', why: response.text ? `${cause}: ${toShortLine(response.text)}` : cause };
+      return { kind: 'refused', reason: response.text ? `${cause}: ${toShortLine(response.text)}` : cause };
     }
     case 'success':
       return readIssuedCertificates(context, response.envelope, key);
@@ -171,18 +171,18 @@ async function readIssuedCertificates(
   envelope: Uint8Array,
   key: DecryptionKey,
 ): Promise<IssuerResponse> {
-  const { content } = await openEnvelope({
+  const { content } = await decryptEnvelopedData({
     cms: () => [envelope],
     keys: [key],
     port: ports.keys,
     weakCiphers: ['3des', 'des'], // Servers still use them, and the content is public.
   });
-  if (content === null) return { kind: 'failed', why: "the server's response could not be decrypted" };
+  if (content === null) return { kind: 'failed', reason: "the server's response could not be decrypted" };
   const leaves = readCertificateFile(toBuffer(content)).filter(
     (item) => !isCa(item) && server.chain.some((ca) => isIssuerOf(ca, item)),
   );
   if (leaves.length === 0)
-    return { kind: 'refused', why: formatUnusableReason('it is not from the pinned CA') };
+    return { kind: 'refused', reason: formatUnusableReason('it is not from the pinned CA') };
   return { kind: 'issued', certificates: [...leaves, ...server.chain].map(({ der }) => der) };
 }
 

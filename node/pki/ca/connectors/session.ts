@@ -16,9 +16,7 @@ export class IssuerError extends Error {
   constructor(kind: IssuerFailure['kind'], reason: string, retryAtMs: number | null = null) {
     super(reason);
     this.failure =
-      kind === 'failed' && retryAtMs !== null
-        ? { kind, why: reason, askAtMs: retryAtMs }
-        : { kind, why: reason };
+      kind === 'failed' && retryAtMs !== null ? { kind, reason, askAtMs: retryAtMs } : { kind, reason };
   }
 }
 

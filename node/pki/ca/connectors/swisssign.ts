@@ -124,7 +124,7 @@ async function findOrPlaceOrder(
   issuer: ExternalIssuer,
   enrolment: EnrolmentRequest,
 ): Promise<Order> {
-  const tag = `sealgate-${createHash('sha256').update(enrolment.request).digest('hex').slice(0, 32)}`;
+  const tag = `sealgate-${createHash('sha256').update(enrolment.csr).digest('hex').slice(0, 32)}`;
   const existing = (await findOrders(call, { tags: [tag] })).find(
     ({ status, tags }) => !TERMINAL_STATUSES.has(status) && (tags?.includes(tag) ?? true),
   );
@@ -132,7 +132,7 @@ async function findOrPlaceOrder(
   const { uuid, productName } = await getConfiguredProduct(call, issuer);
   const order = {
     productReference: uuid,
-    csr: csrToPem(enrolment.request),
+    csr: csrToPem(enrolment.csr),
     overrides: { subjectDN: buildSubjectDn(productName, enrolment) },
     tags: [tag],
     acceptTandC: true,
@@ -157,14 +157,14 @@ async function toIssuerResponse(call: Call, { uuid, status }: Order, nowMs: numb
     const toDer = (text: string): Buffer => Buffer.from(text.replace(/-----[A-Z ]+-----/g, ''), 'base64');
     return { kind: 'issued', certificates: chain.map(toDer) };
   }
-  if (!TERMINAL_STATUSES.has(status)) return { kind: 'later', askAtMs: nowMs + POLL_MS, resume: uuid };
+  if (!TERMINAL_STATUSES.has(status)) return { kind: 'pending', askAtMs: nowMs + POLL_MS, resume: uuid };
   const tasks = await catchIssuerError(async () =>
     parseJsonResponse(await call(`order/${uuid}/tasks`), tasksSchema),
   );
   const cause = Array.isArray(tasks) ? tasks.find(({ error }) => error)?.error : null;
   return {
     kind: 'refused',
-    why: `order ${uuid} ${TERMINAL_STATUSES.get(status)}${cause ? `: ${toShortLine(cause)}` : ''}`,
+    reason: `order ${uuid} ${TERMINAL_STATUSES.get(status)}${cause ? `: ${toShortLine(cause)}` : ''}`,
   };
 }
 
@@ -204,7 +204,7 @@ export const swisssign: Connector = {
           (item) => normalizeSerial(item.certificate?.serial ?? '') === serial,
         );
       const order = await find();
-      if (!order?.certificate) return { kind: 'refused', why: 'the account has no such certificate' };
+      if (!order?.certificate) return { kind: 'refused', reason: 'the account has no such certificate' };
       if (order.status === 'REVOKED') return { kind: 'revoked' };
       const revocation = {
         serialNumber: order.certificate.serial,
@@ -214,7 +214,7 @@ export const swisssign: Connector = {
       };
       await call('revoke', [revocation], 'refused');
       if ((await find())?.status === 'REVOKED') return { kind: 'revoked' };
-      return { kind: 'pending', why: 'SwissSign accepted the revocation but has not completed it yet' };
+      return { kind: 'pending', reason: 'SwissSign accepted the revocation but has not completed it yet' };
     }),
 
   test: (ports, issuer) =>

@@ -9,7 +9,7 @@ import {
   verify,
 } from 'node:crypto';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
-import type { HsmCheck, HsmKey, SealingLimit } from '#node/pki/hsm/port.ts';
+import type { HsmCheck, HsmKey, SealingRestriction } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { Token } from './token.ts';
 
@@ -48,7 +48,7 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
       throw new Error('the signature is wrong');
   };
 
-  const assertNoLimit = async (operation: SealingLimit['operation']): Promise<void> => {
+  const assertNoLimit = async (operation: SealingRestriction['operation']): Promise<void> => {
     const limit = await token.findSealingLimit({});
     if (limit && (limit.operation === operation || limit.operation === 'seal'))
       throw new Error(`the token rejects ${limit.rejected}`);

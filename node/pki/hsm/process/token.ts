@@ -240,8 +240,8 @@ export function createHsmToken(pool: SessionPool, options: TokenOptions): Token 
     async unwrapRsa(request) {
       const startMs = performance.now();
       const { key, isPaddingCheckedByModule } = await perform('unwrapRsa', request);
-      const tookMs = performance.now() - startMs;
-      if (isPaddingCheckedByModule) await sleep(RESPONSE_STEP_MS - (tookMs % RESPONSE_STEP_MS));
+      const elapsedMs = performance.now() - startMs;
+      if (isPaddingCheckedByModule) await sleep(RESPONSE_STEP_MS - (elapsedMs % RESPONSE_STEP_MS));
       return key;
     },
     checkKeyProtection: forward('checkKeyProtection'),

@@ -82,29 +82,29 @@ const ecTemplate = (mechanism: number, parameters: Buffer, privateAttributes: Te
 
 export function generate(
   session: TokenSession,
-  { id: name, algorithm }: { id: string; algorithm: KeyAlgorithm },
+  { id: keyId, algorithm }: { id: string; algorithm: KeyAlgorithm },
 ): HsmKey {
-  const id = Buffer.from(name);
+  const idBytes = Buffer.from(keyId);
   const templates = buildTemplates(algorithm);
-  const privateKey = [PRIVATE_KEY_CLASS, { type: pkcs11.CKA_ID, value: id }];
-  const existing = findCompletePair(session, keyIdentity(pkcs11.CKO_PUBLIC_KEY, id), privateKey);
+  const privateKey = [PRIVATE_KEY_CLASS, { type: pkcs11.CKA_ID, value: idBytes }];
+  const existing = findCompletePair(session, keyIdentity(pkcs11.CKO_PUBLIC_KEY, idBytes), privateKey);
   // With two private keys under one id, either might be used to sign.
   if (!existing && findObjects(session, privateKey).length > 0)
     throw new HsmError(
       'wrong-key-type',
-      `the token already has a private key ${name} without a matching public key`,
+      `the token already has a private key ${keyId} without a matching public key`,
     );
   const publicKey =
-    existing ?? tryVariants(templates, isCurveError, (template) => generatePair(session, id, template));
+    existing ?? tryVariants(templates, isCurveError, (template) => generatePair(session, idBytes, template));
   const { label: token, serial } = session.token;
-  return { publicKey: readPublicKey(session, publicKey), uri: keyUri({ token, serial, id }) };
+  return { publicKey: readPublicKey(session, publicKey), uri: keyUri({ token, serial, id: idBytes }) };
 }
 
-export function findKey(session: TokenSession, { id: name }: { id: string }): string | null {
-  const id = Buffer.from(name);
-  const found = findObjects(session, [PRIVATE_KEY_CLASS, { type: pkcs11.CKA_ID, value: id }]);
+export function findKey(session: TokenSession, { id: keyId }: { id: string }): string | null {
+  const idBytes = Buffer.from(keyId);
+  const found = findObjects(session, [PRIVATE_KEY_CLASS, { type: pkcs11.CKA_ID, value: idBytes }]);
   const { label: token, serial } = session.token;
-  return found.length > 0 ? keyUri({ token, serial, id }) : null;
+  return found.length > 0 ? keyUri({ token, serial, id: idBytes }) : null;
 }
 
 /** Returns the public key of a complete pair. An orphaned one, left by an interrupted module, is deleted. */

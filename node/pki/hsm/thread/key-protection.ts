@@ -4,7 +4,7 @@
  * The test checks behaviour, not reported attributes. A token that supports neither trust nor wrapping also passes.
  */
 import pkcs11, { type Handle, type Template } from 'pkcs11js';
-import type { ProtectionAttribute, SealingLimit } from '#node/pki/hsm/port.ts';
+import type { ProtectionAttribute, SealingRestriction } from '#node/pki/hsm/port.ts';
 import {
   OAEP,
   type Protection,
@@ -58,7 +58,7 @@ export function findUnenforcedProtection(session: TokenSession): ProtectionAttri
 }
 
 /** See `HsmPort.findSealingLimit`. */
-export function findSealingLimit(session: TokenSession): SealingLimit | null {
+export function findSealingLimit(session: TokenSession): SealingRestriction | null {
   const tryProtection = (protection: Protection): string | null => {
     try {
       session.p11.C_DestroyObject(session.handle, generateTestKey(session, toAttributes(protection)));

@@ -1,6 +1,6 @@
 /** The PKCS#11 mechanisms that each of Sealgate's uses requires. */
 import pkcs11 from 'pkcs11js';
-import type { HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';
+import type { HsmCapability, HsmStatus } from '#node/pki/hsm/port.ts';
 import { CKM_EDDSA } from './constants.ts';
 import { pkcs11ErrorCode, type TokenSession } from './token-session.ts';
 
@@ -18,7 +18,7 @@ const requirement = (name: string, mechanism: number, flag: number): Requirement
 });
 
 /** For each use, a list of alternatives, each listing all the mechanisms it needs. */
-const USES: Readonly<Record<HsmUse, readonly (readonly Requirement[])[]>> = {
+const USES: Readonly<Record<HsmCapability, readonly (readonly Requirement[])[]>> = {
   seal: [
     [
       requirement('CKM_AES_KEY_GEN', pkcs11.CKM_AES_KEY_GEN, pkcs11.CKF_GENERATE),
@@ -46,7 +46,7 @@ const USES: Readonly<Record<HsmUse, readonly (readonly Requirement[])[]>> = {
 };
 
 export function listMissingMechanisms(session: TokenSession): HsmStatus['lacks'] {
-  return (Object.keys(USES) as HsmUse[]).flatMap((use) => {
+  return (Object.keys(USES) as HsmCapability[]).flatMap((use) => {
     const missing = USES[use].map((variant) => variant.find((item) => !supportsMechanism(session, item)));
     const [first] = missing;
     return first && missing.every(Boolean) ? [{ use, mechanism: first.name }] : [];

@@ -1,7 +1,7 @@
 /**
  * The cluster keys that this gateway holds: the current wrapping key, and earlier ones that still unwrap old values.
  *
- * They are stored in the vault as `cluster-key/<node>` (cluster-key-box.ts). A rotation (replace-cluster-key.ts) first
+ * They are stored in the vault as `cluster-key/<node>` (cluster-key-box.ts). A rotation (key-rotator.ts) first
  * distributes the new key to all gateways as an additional one, so that no gateway ever meets a value it cannot unwrap.
  *
  * The box is that vault value: the list of keys, encrypted to this gateway's public key. A token is an HSM.

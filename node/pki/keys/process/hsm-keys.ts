@@ -13,7 +13,7 @@ import { verifySignature } from '#node/formats/crypto/x509/signature-algorithm.t
 import type { HsmPort } from '#node/pki/hsm/port.ts';
 import type { ForwardedOperationsPort, HsmOperation, HsmResult } from '#node/pki/keys/forwarding-port.ts';
 import { type ForwardingPort, operationTimeoutMs } from '#node/pki/keys/forwarding-port.ts';
-import { KEY_IN_NO_TOKEN_MESSAGE, KeysError } from '#node/pki/keys/keys-error.ts';
+import { KEY_NOT_IN_HSM_MESSAGE, KeysError } from '#node/pki/keys/keys-error.ts';
 import type { GeneratedHsmKey, HsmKeyTestResult, HsmKeyUsage, KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
@@ -51,7 +51,7 @@ export function createForwardingClient(layout: Pick<Layout, 'clusterFile' | 'pee
 
 export interface HsmKeyRef {
   /** `resident` marks a key that is stored in an HSM. */
-  readonly form: 'resident';
+  readonly form: 'hsm';
   readonly keyId: string;
   readonly publicKey: KeyObject;
   readonly uriByGateway: HsmKeyUris;
@@ -66,7 +66,7 @@ export interface HsmLocation {
 }
 
 export interface HsmOpenPgpRef {
-  readonly form: 'resident-openpgp';
+  readonly form: 'hsm-openpgp';
   readonly keyId: string;
   /** Binary transferable public key. */
   readonly publicKey: Uint8Array;
@@ -260,12 +260,12 @@ async function countOperation<T>(
 
 export function createHsmKeyRef(keyId: string, publicKey: Uint8Array, uriByGateway: HsmKeyUris): HsmKeyRef {
   const key = createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' });
-  return { form: 'resident', keyId, publicKey: key, uriByGateway };
+  return { form: 'hsm', keyId, publicKey: key, uriByGateway };
 }
 
 const unreachableMessage = (keyId: string, hsm: Hsm | null): string =>
   hsm
-    ? `key ${keyId} was made in an HSM, and ${KEY_IN_NO_TOKEN_MESSAGE}`
+    ? `key ${keyId} was made in an HSM, and ${KEY_NOT_IN_HSM_MESSAGE}`
     : `key ${keyId} is in an HSM, and no HSM is set up on this gateway`;
 
 const uriById = (id: string): string => `pkcs11:id=${id};type=private`;

@@ -34,7 +34,7 @@ export type SoftwareKey =
   | { readonly form: 'pkcs8'; readonly key: KeyObject }
   | { readonly form: 'openpgp'; readonly key: PrivateKey };
 
-export type OpenedKey = SoftwareKey | HsmKeyRef | HsmOpenPgpRef;
+export type LoadedKey = SoftwareKey | HsmKeyRef | HsmOpenPgpRef;
 
 const recordedKey = z.object({ keyId: z.string(), secret: recordedSecretSchema });
 
@@ -49,11 +49,11 @@ export class KeyCache {
   readonly #ledger: Pick<LedgerPort, 'readStream'>;
   readonly #vaultKeys: VaultKeys;
   readonly #now: () => number;
-  /** Keys that are no longer in the log, lent until `untilMs`. */
-  readonly #lent = new Map<string, { readonly key: OpenedKey; readonly untilMs: number }>();
+  /** Keys that are no longer in the log, usable until `untilMs`. */
+  readonly #temporary = new Map<string, { readonly key: LoadedKey; readonly untilMs: number }>();
   /** HSM keys that were just generated. The log takes precedence once it has them. */
   readonly #unrecorded = new Map<string, HsmKeyRef>();
-  readonly #decrypted = new LRUCache<string, { key: Promise<OpenedKey>; untilMs: number }>({
+  readonly #decrypted = new LRUCache<string, { key: Promise<LoadedKey>; untilMs: number }>({
     max: CACHED_KEYS_MAX,
   });
 
@@ -67,10 +67,10 @@ export class KeyCache {
    * Rejects with `no-such-key` if no event carries the key or its subject was erased, and with `malformed` if it cannot
    * be decrypted.
    */
-  async get(keyId: string): Promise<OpenedKey> {
-    const lent = this.#lent.get(keyId);
-    if (lent && this.#now() < lent.untilMs) return lent.key;
-    this.#lent.delete(keyId);
+  async get(keyId: string): Promise<LoadedKey> {
+    const temporary = this.#temporary.get(keyId);
+    if (temporary && this.#now() < temporary.untilMs) return temporary.key;
+    this.#temporary.delete(keyId);
     const cached = this.#decrypted.get(keyId);
     if (cached && this.#now() < cached.untilMs) return cached.key;
     const entry = this.#cache(keyId, this.#openFromLog(keyId));
@@ -135,14 +135,14 @@ export class KeyCache {
     return { key, decrypts: usage === 'encrypt' || usage === 'both' };
   }
 
-  lend(keyId: string, key: KeyObject, durationMs: number): void {
-    this.#lent.set(keyId, { key: { form: 'pkcs8', key }, untilMs: this.#now() + durationMs });
-    setTimeout(() => this.#lent.delete(keyId), durationMs).unref();
+  cacheTemporarily(keyId: string, key: KeyObject, durationMs: number): void {
+    this.#temporary.set(keyId, { key: { form: 'pkcs8', key }, untilMs: this.#now() + durationMs });
+    setTimeout(() => this.#temporary.delete(keyId), durationMs).unref();
   }
 
   evict(keyId: string): void {
     this.#decrypted.delete(keyId);
-    this.#lent.delete(keyId);
+    this.#temporary.delete(keyId);
   }
 
   /** The recorded SubjectPublicKeyInfo or OpenPGP public key. Rejects with `no-such-key` if no event carries it. */
@@ -153,7 +153,7 @@ export class KeyCache {
     return Buffer.from(recorded.data.publicKey, 'base64url');
   }
 
-  #cache(keyId: string, key: Promise<OpenedKey>): { key: Promise<OpenedKey>; untilMs: number } {
+  #cache(keyId: string, key: Promise<LoadedKey>): { key: Promise<LoadedKey>; untilMs: number } {
     const entry = { key, untilMs: this.#now() + CACHE_MS_MAX };
     this.#decrypted.set(keyId, entry);
     key.catch(() => {
@@ -188,11 +188,11 @@ export class KeyCache {
     const { uriByGateway, parts } = location;
     const publicKey = await this.readPublicKey(keyId);
     return parts
-      ? { form: 'resident-openpgp', keyId, publicKey, uriByGateway, parts }
+      ? { form: 'hsm-openpgp', keyId, publicKey, uriByGateway, parts }
       : createHsmKeyRef(keyId, publicKey, uriByGateway);
   }
 
-  async #openFromLog(keyId: string): Promise<OpenedKey> {
+  async #openFromLog(keyId: string): Promise<LoadedKey> {
     return (await this.#readHsmKey(keyId)) ?? this.#unrecorded.get(keyId) ?? this.#openSecret(keyId);
   }
 
@@ -205,8 +205,8 @@ export class KeyCache {
       throw new KeysError('malformed', `the first event of ${stream} carries no secret of this key`);
     }
     const eventRef = { stream, version: first.version, kind: first.kind };
-    const opened = await this.#vaultKeys.open(fromRecordedSecret(payload.data.secret), eventRef);
-    return parsePrivateKey(opened.form, opened.secret);
+    const decrypted = await this.#vaultKeys.open(fromRecordedSecret(payload.data.secret), eventRef);
+    return parsePrivateKey(decrypted.form, decrypted.secret);
   }
 }
 

@@ -21,7 +21,7 @@ import {
 } from '#domain/cluster/master-key-store.ts';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import type { HsmPort, HsmStatus, HsmUse, SealingLimit } from '#node/pki/hsm/port.ts';
+import type { HsmCapability, HsmPort, HsmStatus, SealingRestriction } from '#node/pki/hsm/port.ts';
 import { findTokenKey, listClusterKeyHolders } from '#node/pki/keys/cluster-key-holders.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
@@ -30,7 +30,7 @@ import { poll } from '#node/platform/runtime/poll.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type ClusterKey, clusterKeyName, purgeReplacedValues } from './cluster-key.ts';
-import type { KeyReplacer } from './replace-cluster-key.ts';
+import type { KeyRotator } from './key-rotator.ts';
 
 const POLL_MS = 2000;
 const MARKER_BYTES = 16; // The marker is random because the vault rejects a value that was erased before.
@@ -46,11 +46,11 @@ export interface MasterKeyJobPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'vault'>;
   readonly token: OwnToken;
   readonly clusterKey: ClusterKey;
-  readonly keyReplacer: KeyReplacer;
+  readonly keyRotator: KeyRotator;
   readonly log: Log;
   isLeader(job: string): Promise<boolean>;
   /** Called when a new series of the cluster secrets has been started. */
-  loadSecrets(series: number): Promise<void>;
+  loadSecrets(keyVersion: number): Promise<void>;
 }
 
 interface Gateways {
@@ -108,7 +108,7 @@ export class MasterKeyJob {
   }
 
   async #move(state: KeyStoreState, { number, to }: KeyMove): Promise<void> {
-    const { node, ledger, keyReplacer, log, isLeader } = this.#ports;
+    const { node, ledger, keyRotator, log, isLeader } = this.#ports;
     if (!(await isLeader(JOB))) return;
     const { holders, removals } = await this.#loadGateways(state);
     // A token may have been swapped since the move was started.
@@ -121,8 +121,8 @@ export class MasterKeyJob {
         'unavailable',
         `a token lacks ${unsuitable.lacks?.mechanism}, and cannot hold the cluster key: sealgate hsm move-in --dry-run`,
       );
-    const series = secretsVersion(state, removals);
-    const wrapped = await keyReplacer.run({ replacement: `move-${number}`, series, holders, moveTo: to });
+    const keyVersion = secretsVersion(state, removals);
+    const wrapped = await keyRotator.run({ replacement: `move-${number}`, keyVersion, holders, moveTo: to });
     const at = Date.now();
     const moveStartedEvent = (await ledger.readStream(KEY_STORE_STREAM)).findLast(
       ({ kind }) => kind === 'ClusterKeyMoveBegun',
@@ -259,10 +259,11 @@ export class OwnToken {
     const { state, token, lacks } = await hsm.status({});
     if (state !== 'ready' || !token) return null;
     const facts = { token: tokenUri(token), wrappingKey: toBase64Url(await hsm.wrappingKey({})) };
-    const missingMechanism = (requested: HsmUse) => lacks.find(({ use }) => use === requested)?.mechanism;
+    const missingMechanism = (requested: HsmCapability) =>
+      lacks.find(({ use }) => use === requested)?.mechanism;
     const limit = missingMechanism('seal') ? null : await hsm.findSealingLimit({});
     // A bare attribute name would mean that the token ignores the attribute.
-    const describeLimit = (operation: SealingLimit['operation']) =>
+    const describeLimit = (operation: SealingRestriction['operation']) =>
       limit?.operation === operation ? `support for ${limit.rejected}` : null;
     // A token that reveals keys to anyone with the PIN cannot hold the cluster key either.
     const missingForSealing =

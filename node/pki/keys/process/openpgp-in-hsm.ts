@@ -29,7 +29,7 @@ export async function listHsmKeyParts({
     const part = parts[keyPacket.getFingerprint()];
     const keyObject = part === undefined ? null : toPublicKeyObject(keyPacket);
     if (part && keyObject)
-      found.set(keyPacket, { form: 'resident', keyId, publicKey: keyObject, uriByGateway, part });
+      found.set(keyPacket, { form: 'hsm', keyId, publicKey: keyObject, uriByGateway, part });
   }
   return found;
 }
@@ -114,13 +114,17 @@ export async function decryptSessionKeyInHsm(
   return findSessionKey([...parts.keys()], pkesk, (packet, keyPacket) => {
     const part = parts.get(keyPacket)!;
     return part.publicKey.asymmetricKeyType === 'rsa'
-      ? openRsa(hsmKeys, part, packet)
-      : openEcdh(hsmKeys, part, keyPacket, packet);
+      ? decryptRsaSessionKey(hsmKeys, part, packet)
+      : decryptEcdhSessionKey(hsmKeys, part, keyPacket, packet);
   });
 }
 
 /** The token returns random bytes unless the payload has the requested length, so each length is tried. */
-async function openRsa(hsmKeys: HsmKeys, part: HsmKeyRef, packet: Pkesk): Promise<OpenPgpSessionKey | null> {
+async function decryptRsaSessionKey(
+  hsmKeys: HsmKeys,
+  part: HsmKeyRef,
+  packet: Pkesk,
+): Promise<OpenPgpSessionKey | null> {
   const { c: ciphertext } = packet.encrypted;
   if (!ciphertext) return null;
   const request = {
@@ -136,7 +140,7 @@ async function openRsa(hsmKeys: HsmKeys, part: HsmKeyRef, packet: Pkesk): Promis
   return null;
 }
 
-async function openEcdh(
+async function decryptEcdhSessionKey(
   hsmKeys: HsmKeys,
   part: HsmKeyRef,
   key: AnyKeyPacket,

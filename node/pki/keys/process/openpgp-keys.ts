@@ -3,7 +3,7 @@ import { encryptKey, enums, generateKey, type PrivateKey, readPrivateKey } from 
 import { isArmoured, readArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { computeFingerprint } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
-import { packet as packetWith, scanPackets, TAG } from '#node/formats/crypto/openpgp/packets.ts';
+import { packet as encodePacket, scanPackets, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { type EcParams, type SecretPacket, unlockedPackets } from './openpgp-packet.ts';
 
@@ -13,13 +13,13 @@ import { type EcParams, type SecretPacket, unlockedPackets } from './openpgp-pac
 const CURVE_ALGORITHMS: readonly number[] = [enums.publicKey.ecdsa, enums.publicKey.ecdh];
 const WIDEST_CURVE = 'nistP521'; // Its 66-octet scalars are longer than any other curve's padded ones.
 
-/** Removes the padding from the unlocked packets of a transferable secret key. `openPadded` handles locked ones. */
+/** Removes the padding from the unlocked packets of a transferable secret key. `decryptPaddedPacket` handles locked ones. */
 function stripPadding(secretKey: Uint8Array): Uint8Array {
   const chunks: Uint8Array[] = [];
-  for (const { tag, start, body, end } of scanPackets(secretKey)) {
+  for (const { tag, start, bodyStart, end } of scanPackets(secretKey)) {
     const isSecret = tag === TAG.secretKey || tag === TAG.secretSubkey;
-    const content = isSecret ? stripScalarPadding(Buffer.from(secretKey.subarray(body, end))) : null;
-    chunks.push(content ? packetWith(tag, content) : secretKey.subarray(start, end));
+    const content = isSecret ? stripScalarPadding(Buffer.from(secretKey.subarray(bodyStart, end))) : null;
+    chunks.push(content ? encodePacket(tag, content) : secretKey.subarray(start, end));
   }
   return Buffer.concat(chunks);
 }
@@ -54,7 +54,7 @@ const isPadded = (error: Error, { algorithm }: SecretPacket): boolean =>
   error.message === 'Error reading MPIs' && CURVE_ALGORITHMS.includes(algorithm);
 
 /** Decrypts a packet with a padded scalar. Rejects like `decrypt`. */
-async function openPadded(packet: LockedPacket, passphrase: string): Promise<void> {
+async function decryptPaddedPacket(packet: LockedPacket, passphrase: string): Promise<void> {
   const internals = packet as unknown as { publicParams: EcParams; privateParams: { d: Uint8Array } };
   const { publicParams } = internals;
   const octets = (publicParams.Q.length - 1) / 2; // An uncompressed point: 04, x, y.
@@ -120,7 +120,7 @@ export async function importOpenPgpKey(secretKey: Uint8Array, passphrase: string
     try {
       await packet.decrypt(passphrase).catch((error: Error) => {
         if (!isPadded(error, packet)) throw error;
-        return openPadded(packet, passphrase);
+        return decryptPaddedPacket(packet, passphrase);
       });
     } catch (error) {
       const isWrongPassword = /passphrase/i.test((error as Error).message);
@@ -202,9 +202,9 @@ export async function exportLockedOpenPgpKey(
   for (const [index, { start, end }] of secretPackets.entries()) {
     secrets.set(parts[index]!.getFingerprint(), octets.subarray(start, end));
   }
-  const packets = [...scanPackets(publicKey)].map(({ tag, start, body, end }) => {
+  const packets = [...scanPackets(publicKey)].map(({ tag, start, bodyStart, end }) => {
     const isPart = tag === TAG.publicKey || tag === TAG.publicSubkey;
-    const secret = isPart ? secrets.get(computeFingerprint(publicKey.subarray(body, end))) : undefined;
+    const secret = isPart ? secrets.get(computeFingerprint(publicKey.subarray(bodyStart, end))) : undefined;
     return secret ?? publicKey.subarray(start, end);
   });
   return Buffer.concat(packets);

@@ -49,7 +49,7 @@ export interface Pkesk {
 }
 
 export const decryptSessionKey = (key: PrivateKey, pkesk: Uint8Array): Promise<OpenPgpSessionKey | null> =>
-  findSessionKey(unlockedPackets(key), pkesk, openPkesk);
+  findSessionKey(unlockedPackets(key), pkesk, decryptPkesk);
 
 /** `parts` are the primary key and the subkeys whose secret `open` can use. */
 export async function findSessionKey<Part extends AnyKeyPacket>(
@@ -67,8 +67,8 @@ export async function findSessionKey<Part extends AnyKeyPacket>(
       trials += 1;
       if (trials > TRIALS_MAX) return fallbackKey;
       if (trials > 1) await setImmediate();
-      const opened = packet.publicKeyAlgorithm === secret.algorithm ? await open(packet, secret) : null;
-      if (opened) return opened;
+      const sessionKey = packet.publicKeyAlgorithm === secret.algorithm ? await open(packet, secret) : null;
+      if (sessionKey) return sessionKey;
       if (!anonymous) fallbackKey = randomSessionKey(packet.version);
     }
   }
@@ -108,11 +108,12 @@ const randomSessionKey = (version: number): OpenPgpSessionKey => ({
   key: randomBytes(RANDOM_KEY_BYTES),
 });
 
-async function openPkesk(packet: Pkesk, secret: SecretPacket): Promise<OpenPgpSessionKey | null> {
+async function decryptPkesk(packet: Pkesk, secret: SecretPacket): Promise<OpenPgpSessionKey | null> {
   const { rsaEncryptSign, rsaEncrypt } = enums.publicKey;
-  if (secret.algorithm === rsaEncryptSign || secret.algorithm === rsaEncrypt) return openRsa(packet, secret);
-  const opened = openCurve25519(packet, secret);
-  if (opened) return opened;
+  if (secret.algorithm === rsaEncryptSign || secret.algorithm === rsaEncrypt)
+    return decryptRsaSessionKey(packet, secret);
+  const sessionKey = decryptCurve25519SessionKey(packet, secret);
+  if (sessionKey) return sessionKey;
   try {
     await packet.decrypt(secret);
   } catch {
@@ -128,7 +129,7 @@ const agreementKeys = new WeakMap<SecretPacket, KeyObject | null>();
  * The usual kind of key, at a fraction of the library's cost. Returns null to leave the packet to the library, which also works
  * around faults of old programs.
  */
-function openCurve25519(packet: Pkesk, secret: SecretPacket): OpenPgpSessionKey | null {
+function decryptCurve25519SessionKey(packet: Pkesk, secret: SecretPacket): OpenPgpSessionKey | null {
   const { V: point, C: wrapped } = packet.encrypted;
   if (secret.version !== 4 || secret.getAlgorithmInfo().curve !== 'curve25519Legacy') return null;
   const publicKey = point && toPublicKeyObject(secret, point);
@@ -145,14 +146,19 @@ function openCurve25519(packet: Pkesk, secret: SecretPacket): OpenPgpSessionKey 
   return payload && parseSessionKey(payload, packet);
 }
 
-async function openRsa(packet: Pkesk, secret: SecretPacket): Promise<OpenPgpSessionKey | null> {
+async function decryptRsaSessionKey(packet: Pkesk, secret: SecretPacket): Promise<OpenPgpSessionKey | null> {
   const key = toSigningKeyObject(secret);
   if (!key || !packet.encrypted.c) return null;
   const block = await decryptRsa(key, packet.encrypted.c);
   if (block === null) return null; // The value is not below the modulus. That is public, so it is no oracle.
-  const opened = unpadSessionKey(block, packet.version === 6);
+  const unpadded = unpadSessionKey(block, packet.version === 6);
   block.fill(0);
-  return opened && { algorithm: opened.cipher === null ? null : cipherName(opened.cipher), key: opened.key };
+  return (
+    unpadded && {
+      algorithm: unpadded.cipher === null ? null : cipherName(unpadded.cipher),
+      key: unpadded.key,
+    }
+  );
 }
 
 /** The possible lengths of `[cipher] | key | checksum`, the usual one first. */

@@ -200,7 +200,7 @@ export function keysToPkcs12(request: {
     readonly certificates: readonly Uint8Array[];
     readonly friendlyName: string;
   }[];
-  readonly authorities: readonly Uint8Array[];
+  readonly caCertificates: readonly Uint8Array[];
   readonly password: string;
 }): Buffer {
   const keys = request.keys.map(({ key, ...entry }) => {

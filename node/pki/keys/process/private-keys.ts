@@ -1,7 +1,7 @@
 /**
  * The implementation of KeysPort in the `keys` process. Requests have already been validated (serve.ts).
  *
- * A key of form `resident` is stored in an HSM. A `series` is a key version, and a `box` is a file key encrypted to an
+ * A key of form `resident` is stored in an HSM. A `box` is a file key encrypted to an
  * X25519 public key.
  */
 
@@ -13,7 +13,8 @@ import { exportRawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import type { ClusterKey } from './cluster-key.ts';
 import { type ClusterSecrets, macWithKey } from './cluster-secrets.ts';
 import { createHsmKeyRef, type HsmKeys } from './hsm-keys.ts';
-import { type KeyCache, keyIdFromEventRef, type OpenedKey } from './key-cache.ts';
+import { type KeyCache, keyIdFromEventRef, type LoadedKey } from './key-cache.ts';
+import type { KeyRotator } from './key-rotator.ts';
 import {
   addOpenPgpSubkey,
   computeSignatureValue,
@@ -42,15 +43,14 @@ import {
   parseAndValidateKey,
 } from './pkcs8-keys.ts';
 import {
+  computeSharedSecret,
   decapsulateWith,
   rejectSha1,
   requireKeyType,
   requireSoftwareKey,
-  sharedSecretWith,
   signWith,
-  unwrapWith,
+  unwrapRsaKey,
 } from './private-operations.ts';
-import type { KeyReplacer } from './replace-cluster-key.ts';
 import { createTokenOperations } from './sealed-tokens.ts';
 import type { VaultKeys } from './vault-keys.ts';
 import type { WebmailKeys } from './webmail-keys.ts';
@@ -67,19 +67,19 @@ export interface KeysDeps {
   /** A shared status MAC key that overrides the cluster's, or null. */
   readonly statusKey: Buffer | null;
   /** Loads a new series of the cluster secrets and publishes its public keys. */
-  loadSecrets(series: number): Promise<void>;
+  loadSecrets(keyVersion: number): Promise<void>;
   masterKeyProblem(): string;
   readonly nodeKey: KeyObject;
   readonly vault: VaultPort;
   readonly vaultKeys: VaultKeys;
   readonly clusterKey: ClusterKey;
-  readonly keyReplacer: KeyReplacer;
+  readonly keyRotator: KeyRotator;
   readonly passwords: PdfPasswords;
   readonly webmail: WebmailKeys;
 }
 
 export function createKeysService(deps: KeysDeps): KeysPort {
-  const { keys, hsmKeys, cluster, statusKey, vault, vaultKeys, clusterKey, keyReplacer, passwords, webmail } =
+  const { keys, hsmKeys, cluster, statusKey, vault, vaultKeys, clusterKey, keyRotator, passwords, webmail } =
     deps;
 
   async function sealKey(
@@ -110,13 +110,13 @@ export function createKeysService(deps: KeysDeps): KeysPort {
     async testHsmKey({ keyId }) {
       const key = await keys.findHsmKey(keyId);
       if (!key) return { kind: 'missing' };
-      return key.form === 'resident' ? hsmKeys.test(key) : testOpenPgpInHsm(hsmKeys, key);
+      return key.form === 'hsm' ? hsmKeys.test(key) : testOpenPgpInHsm(hsmKeys, key);
     },
     async copyToHsm({ keyId }) {
-      const { key: opened, decrypts } = await keys.openSealedCopy(keyId);
+      const { key: softwareKey, decrypts } = await keys.openSealedCopy(keyId);
       await vaultKeys.enableSeparateDataKeys();
-      if (opened.form === 'openpgp') return importOpenPgpIntoHsm(hsmKeys, keyId, opened.key);
-      return hsmKeys.import([{ id: keyId, key: opened.key, decrypts }]);
+      if (softwareKey.form === 'openpgp') return importOpenPgpIntoHsm(hsmKeys, keyId, softwareKey.key);
+      return hsmKeys.import([{ id: keyId, key: softwareKey.key, decrypts }]);
     },
     async generateOpenPgpInHsm(request) {
       const keyId = keyIdFromEventRef(request.eventRef);
@@ -125,8 +125,7 @@ export function createKeysService(deps: KeysDeps): KeysPort {
     },
     async extendOpenPgpInHsm({ keyId, eventRef }) {
       const key = await keys.findHsmKey(keyId);
-      if (key?.form !== 'resident-openpgp')
-        throw new KeysError('wrong-key-type', 'not an OpenPGP key in an HSM');
+      if (key?.form !== 'hsm-openpgp') throw new KeysError('wrong-key-type', 'not an OpenPGP key in an HSM');
       await keys.assertUnused(keyIdFromEventRef(eventRef));
       return extendOpenPgpInHsm(hsmKeys, key, keyIdFromEventRef(eventRef));
     },
@@ -150,25 +149,25 @@ export function createKeysService(deps: KeysDeps): KeysPort {
       return { ...(await sealKey(created, destination)), certificates, keyCount };
     },
     async exportPkcs12({ keys: requested, ...request }) {
-      const opened = [];
+      const loadedKeys = [];
       for (const { keyId, ...entry } of requested)
-        opened.push({ ...entry, key: requireKeyType(requireSoftwareKey(await keys.get(keyId))) });
-      return keysToPkcs12({ ...request, keys: opened });
+        loadedKeys.push({ ...entry, key: requireKeyType(requireSoftwareKey(await keys.get(keyId))) });
+      return keysToPkcs12({ ...request, keys: loadedKeys });
     },
     exportOpenPgp: async ({ keyId, publicKey, passphrase }) =>
       exportLockedOpenPgpKey(requireOpenPgpKey(await keys.get(keyId)), publicKey, passphrase),
-    async lendKey({ keyId, p12, password, durationMs }) {
+    async loadTemporaryKey({ keyId, p12, password, durationMs }) {
       const requested = await keys.readPublicKey(keyId);
       for (let index = 0, count = 1; index < count; index++) {
         const { pkcs8, publicKey, keyCount } = keyFromPkcs12(p12, password, index);
         count = keyCount;
         const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
         pkcs8.fill(0);
-        if (Buffer.compare(publicKey, requested) === 0) return keys.lend(keyId, key, durationMs);
+        if (Buffer.compare(publicKey, requested) === 0) return keys.cacheTemporarily(keyId, key, durationMs);
       }
       throw new KeysError('malformed', 'the file contains a different key');
     },
-    async eraseAuthorityKeys({ authorityId, keyId }) {
+    async eraseCaKeys({ authorityId, keyId }) {
       await vault.delete(`data-key/authority/${authorityId}`);
       keys.evict(keyId);
     },
@@ -179,32 +178,32 @@ export function createKeysService(deps: KeysDeps): KeysPort {
     },
     async sign({ keyId, scheme, tbs }) {
       const key = await keys.get(keyId);
-      if (key.form !== 'resident') return signWith(requireSoftwareKey(key), scheme, tbs);
+      if (key.form !== 'hsm') return signWith(requireSoftwareKey(key), scheme, tbs);
       rejectSha1(scheme);
       return hsmKeys.perform(key, { do: 'sign', keyId, scheme, tbs });
     },
     async unwrapRsa(request) {
       const { keyId, transport, ciphertext, lengthBytes } = request;
       const key = await keys.get(keyId);
-      if (key.form === 'resident') return hsmKeys.perform(key, { do: 'unwrapRsa', ...request });
-      return unwrapWith(requireSoftwareKey(key), transport, ciphertext, lengthBytes);
+      if (key.form === 'hsm') return hsmKeys.perform(key, { do: 'unwrapRsa', ...request });
+      return unwrapRsaKey(requireSoftwareKey(key), transport, ciphertext, lengthBytes);
     },
     async deriveSharedSecret(request) {
       const key = await keys.get(request.keyId);
-      if (key.form === 'resident') return hsmKeys.perform(key, { do: 'deriveSharedSecret', ...request });
-      return sharedSecretWith(requireSoftwareKey(key), request.peerPublicKey);
+      if (key.form === 'hsm') return hsmKeys.perform(key, { do: 'deriveSharedSecret', ...request });
+      return computeSharedSecret(requireSoftwareKey(key), request.peerPublicKey);
     },
     decapsulate: async ({ keyId, ciphertext }) =>
       decapsulateWith(requireSoftwareKey(await keys.get(keyId)), ciphertext),
     async openPgpSessionKey({ keyId, pkesk }) {
       const key = await keys.get(keyId);
-      return key.form === 'resident-openpgp'
+      return key.form === 'hsm-openpgp'
         ? decryptSessionKeyInHsm(hsmKeys, key, pkesk)
         : decryptSessionKey(requireOpenPgpKey(key), pkesk);
     },
     openPgpSign: async (request) => {
       const key = await keys.get(request.keyId);
-      if (key.form === 'resident-openpgp') return signInHsm(hsmKeys, key, request);
+      if (key.form === 'hsm-openpgp') return signInHsm(hsmKeys, key, request);
       const packet = unlockedPackets(requireOpenPgpKey(key)).find(
         (candidate) => candidate.getFingerprint() === request.fingerprint,
       );
@@ -222,10 +221,10 @@ export function createKeysService(deps: KeysDeps): KeysPort {
     },
     ...createNodeCaOperations(vaultKeys),
     ...createPhoneNumberOperations(vaultKeys),
-    replaceClusterKey: async (request) => ({ wrapped: await keyReplacer.run({ ...request, moveTo: null }) }),
-    refreshSecrets: ({ series }) => deps.loadSecrets(series),
+    rotateClusterKey: async (request) => ({ wrapped: await keyRotator.run({ ...request, moveTo: null }) }),
+    refreshSecrets: ({ keyVersion }) => deps.loadSecrets(keyVersion),
     masterKeyProblem: async () => deps.masterKeyProblem(),
-    replacementProgress: async () => keyReplacer.progress,
+    rotationProgress: async () => keyRotator.progress,
     generatePdfPassword: ({ form, bits, subject, eventRef }) =>
       passwords.generate(form, bits, subject, eventRef),
     sealPdfPassword: ({ password, subject, eventRef }) => passwords.seal(password, subject, eventRef),
@@ -234,15 +233,15 @@ export function createKeysService(deps: KeysDeps): KeysPort {
     pdfMailboxName: async ({ stream, version }) =>
       (await passwords.findFormerMailboxName(stream, version)) ?? pdfMailboxName(webmail, stream, version),
     showPdfPassword: ({ stream, shownVersion }) => passwords.reveal(stream, shownVersion),
-    openWebmailAccount: (request) => webmail.open(request),
+    createWebmailAccount: (request) => webmail.createAccount(request),
     resetWebmailPassword: (request) => webmail.reset(request),
     showWebmailPassword: ({ stream, version }) => webmail.reveal(stream, version),
     ...createTokenOperations(vaultKeys),
   };
 }
 
-function requireOpenPgpKey(key: OpenedKey): Extract<OpenedKey, { form: 'openpgp' }>['key'] {
-  const opened = requireSoftwareKey(key);
-  if (opened.form !== 'openpgp') throw new KeysError('wrong-key-type', 'not an OpenPGP key');
-  return opened.key;
+function requireOpenPgpKey(key: LoadedKey): Extract<LoadedKey, { form: 'openpgp' }>['key'] {
+  const softwareKey = requireSoftwareKey(key);
+  if (softwareKey.form !== 'openpgp') throw new KeysError('wrong-key-type', 'not an OpenPGP key');
+  return softwareKey.key;
 }

@@ -42,14 +42,14 @@ const tokenPurpose = z.enum(TOKEN_PURPOSES);
 /** Most tokens must fit in a link, but a webhook's holds CA certificates, and refresh tokens can be long. */
 const tokenBytesMax = (purpose: string): number =>
   ['server-password', 'sign-in-secret'].includes(purpose) ? 20_000 : 4096;
-const ORDER_BYTES_MAX = 65_536;
+const MESSENGER_REQUEST_BYTES_MAX = 65_536;
 
 const SESSION_KEY_BYTES_MAX = 64;
 const LIFETIME_SECONDS_MAX = 100 * 366 * 86_400;
 
 const OWNERS_MAX = 1000; // The number of our addresses in one key.
 
-const LOAN_MS_MAX = HOUR_MS; // Long enough to create a CA and sign CRLs.
+const TEMPORARY_KEY_MS_MAX = HOUR_MS; // Long enough to create a CA and sign CRLs.
 
 const nodeId = z.string().regex(/^[a-z0-9-]{3,80}$/);
 const nodeKey = octets.refine((key) => key.length === 32);
@@ -58,7 +58,7 @@ const tokenKey = octets.refine((key) => key.length <= 2048).optional();
 const holder = z.strictObject({ node: nodeId, nodeKey, tokenKey });
 const authority = z.enum(['gateway', 'peer', 'client']);
 /** The version number of a cluster CA's key or of the cluster's shared secrets. Each rotation increments it. */
-const series = z.number().int().positive();
+const keyVersion = z.number().int().positive();
 
 const sign = { keyId, scheme, tbs: octets };
 const unwrapRsa = {
@@ -111,17 +111,17 @@ export const REQUESTS: RequestSchemas<KeysPort> = {
       )
       .min(1)
       .max(KEYS_MAX),
-    authorities: z.array(octets).max(100),
+    caCertificates: z.array(octets).max(100),
     password: z.string().min(1),
   }),
   exportOpenPgp: z.strictObject({ keyId, publicKey: octets, passphrase: z.string().min(1) }),
-  lendKey: z.strictObject({
+  loadTemporaryKey: z.strictObject({
     keyId,
     p12: octets,
     password: z.string(),
-    durationMs: z.number().int().positive().max(LOAN_MS_MAX),
+    durationMs: z.number().int().positive().max(TEMPORARY_KEY_MS_MAX),
   }),
-  eraseAuthorityKeys: z.strictObject({ authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/), keyId }),
+  eraseCaKeys: z.strictObject({ authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/), keyId }),
   replicateDataKey: z.strictObject({ subject }),
   eraseDataKey: z.strictObject({
     subject: subject.regex(/^(person|partner|import|authority)\//),
@@ -145,16 +145,16 @@ export const REQUESTS: RequestSchemas<KeysPort> = {
   mac: z.strictObject({ purpose: z.literal('status-header'), data: octets }),
   nodeKey: z.strictObject({}),
   distributeClusterKey: holder,
-  nodeAuthorityKey: z.strictObject({ authority, series }),
-  signAsNodeAuthority: z.strictObject({ authority, series, scheme, tbs: octets }),
-  replaceClusterKey: z.strictObject({
+  getNodeCaPublicKey: z.strictObject({ authority, keyVersion }),
+  signWithNodeCa: z.strictObject({ authority, keyVersion, scheme, tbs: octets }),
+  rotateClusterKey: z.strictObject({
     replacement: z.string().regex(/^[0-9a-z-]{1,80}$/),
-    series,
+    keyVersion,
     holders: z.array(holder).min(1).max(1000),
   }),
-  refreshSecrets: z.strictObject({ series }),
+  refreshSecrets: z.strictObject({ keyVersion }),
   masterKeyProblem: z.strictObject({}),
-  replacementProgress: z.strictObject({}),
+  rotationProgress: z.strictObject({}),
   sealPhoneNumber: z.strictObject({ address: phoneOwner, number: z.string().regex(/^\+\d{8,15}$/) }),
   openPhoneNumber: z.strictObject({ address: phoneOwner, secret: recordedSecretSchema }),
   generatePdfPassword: z.strictObject({ ...newPassword, subject: pdfSubject, eventRef: pdfEventRef }),
@@ -163,17 +163,17 @@ export const REQUESTS: RequestSchemas<KeysPort> = {
   movePdfPassword: z.strictObject({ stream: pdfStream, version, to: pdfStream }),
   pdfMailboxName: z.strictObject({ stream: pdfStream, version }),
   showPdfPassword: z.strictObject({ stream: pdfStream, shownVersion: version }),
-  openWebmailAccount: z.strictObject({
+  createWebmailAccount: z.strictObject({
     address: z.string().min(3).max(320),
     ...newPassword,
     isShort: z.boolean().optional(),
     eventRef: webmailEventRef,
   }),
   showWebmailPassword: z.strictObject({ stream: webmailStream, version }),
-  /** `opened` is the version of the event that created the account. */
+  /** `createdVersion` is the version of the event that created the account. */
   resetWebmailPassword: z.strictObject({
     stream: webmailStream,
-    opened: version,
+    createdVersion: version,
     sameAs: z.strictObject({ stream: webmailStream, version }).optional(),
     ...newPassword,
     isShort: z.boolean().optional(),
@@ -186,7 +186,9 @@ export const REQUESTS: RequestSchemas<KeysPort> = {
     .strictObject({ purpose: tokenPurpose, token: z.string() })
     .refine(({ purpose, token }) => token.length <= tokenBytesMax(purpose) * 2),
   /** Signs a request to the messenger, the external service that delivers passwords, for example by SMS. */
-  signMessengerOrder: z.strictObject({ data: octets.refine((data) => data.length <= ORDER_BYTES_MAX) }),
+  signMessengerRequest: z.strictObject({
+    data: octets.refine((data) => data.length <= MESSENGER_REQUEST_BYTES_MAX),
+  }),
 };
 
 /** Requests on the socket that only `protect` may use. */
@@ -196,10 +198,10 @@ export const PDF_REQUESTS: RequestSchemas<PdfKeysPort> = {
   webmailPassword: z.strictObject({ stream: webmailStream, version }),
   webmailPrivateKey: z.strictObject({
     stream: webmailStream,
-    opened: version,
+    createdVersion: version,
     method: z.enum(SIGN_IN_METHODS),
   }),
-  webmailCodeKeys: z.strictObject({ stream: webmailStream, opened: version }),
+  webmailCodeKeys: z.strictObject({ stream: webmailStream, createdVersion: version }),
   webmailNameKey: z.strictObject({}),
   signInSecret: z.strictObject({ purpose: z.enum(['codes', 'links']) }),
 };

@@ -16,11 +16,11 @@ import { ClusterKey } from './cluster-key.ts';
 import { ClusterSecrets, readStatusKey } from './cluster-secrets.ts';
 import { createForwardingClient, HsmKeys, type HsmKeysDeps } from './hsm-keys.ts';
 import { KeyCache } from './key-cache.ts';
+import { KeyRotator } from './key-rotator.ts';
 import { MasterKeyJob, OwnToken } from './master-key-job.ts';
 import { loadNodeKey } from './node-key.ts';
 import { PdfMailboxes, PdfPasswords } from './pdf-passwords.ts';
 import { createKeysService } from './private-keys.ts';
-import { KeyReplacer } from './replace-cluster-key.ts';
 import { GATEWAY_REQUESTS, PDF_REQUESTS, REQUESTS, WEB_REQUESTS } from './requests.ts';
 import { createTokenKeys, deriveSignInSecret } from './sealed-tokens.ts';
 import { serveKeys } from './serve.ts';
@@ -77,7 +77,7 @@ export async function runKeys(
     if (clusterKey.storeKind !== 'token') throw error;
     log.warn({ problem: error.message }, 'operations that need the cluster key are waiting for the HSM');
   });
-  const keyReplacer = new KeyReplacer(vault, clusterKey, clusterSecrets);
+  const keyRotator = new KeyRotator(vault, clusterKey, clusterSecrets);
   const passwords = new PdfPasswords(ledger, vaultKeys);
   const webmail = new WebmailKeys(ledger, vaultKeys);
   const mailboxes = new PdfMailboxes(passwords, vaultKeys, webmail);
@@ -96,7 +96,7 @@ export async function runKeys(
       nodeKey: exportRawPublicKey(nodeKey),
       token: ownToken,
       clusterKey,
-      keyReplacer,
+      keyRotator,
       log,
       ledger: { ...ledger, append: token.append },
       isLeader: (job) => token.isLeader(job),
@@ -113,7 +113,7 @@ export async function runKeys(
     vault,
     vaultKeys,
     clusterKey,
-    keyReplacer,
+    keyRotator,
     passwords,
     webmail,
   });
@@ -122,8 +122,9 @@ export async function runKeys(
     pdfMailbox: ({ stream, version }) => mailboxes.getMailbox(stream, version),
     webmailPassword: ({ stream, version }) => webmail.getPassword(stream, version),
     signInSecret: ({ purpose }) => deriveSignInSecret(vaultKeys, purpose),
-    webmailPrivateKey: ({ stream, opened, method }) => webmail.getPrivateKey(stream, opened, method),
-    webmailCodeKeys: ({ stream, opened }) => webmail.getCodeKeys(stream, opened),
+    webmailPrivateKey: ({ stream, createdVersion, method }) =>
+      webmail.getPrivateKey(stream, createdVersion, method),
+    webmailCodeKeys: ({ stream, createdVersion }) => webmail.getCodeKeys(stream, createdVersion),
     webmailNameKey: () => webmail.getNameKey(),
   };
   const webPort: WebKeysPort = {

@@ -1,11 +1,11 @@
 /**
  * Tokens that leave the gateway in links and come back from untrusted clients, encrypted with AES-256-GCM under a
- * cluster-wide key. Also signs orders to the messenger.
+ * cluster-wide key. Also signs requests to the messenger.
  *
  * A token's holder can neither read nor modify it, and any gateway can open it. Layout: version (1) | nonce (12) |
  * ciphertext | tag (16), in base64url. The purpose is the additional data.
  *
- * The messenger is the external service that delivers passwords, for example by SMS. An order is a request to it.
+ * The messenger is the external service that delivers passwords, for example by SMS.
  */
 import {
   createCipheriv,
@@ -29,13 +29,13 @@ const TAG_BYTES = 16;
 const tokenKey = (vaultKeys: VaultKeys, purpose: TokenPurpose): Promise<Buffer> =>
   vaultKeys.getOrCreateSecret(`token-key/${purpose}`, () => randomBytes(KEY_BYTES));
 
-const orderKey = (vaultKeys: VaultKeys): Promise<KeyObject> =>
+const getMessengerSigningKey = (vaultKeys: VaultKeys): Promise<KeyObject> =>
   vaultKeys.getOrCreatePrivateKey('order-key', () => generateKeyPairSync('ed25519'));
 
 /** Creates the keys that do not exist yet. */
 export async function createTokenKeys(vaultKeys: VaultKeys): Promise<void> {
   for (const purpose of TOKEN_PURPOSES) (await tokenKey(vaultKeys, purpose)).fill(0);
-  await orderKey(vaultKeys);
+  await getMessengerSigningKey(vaultKeys);
 }
 
 /** Derived from a key that every cluster already has, so that it needs no majority. */
@@ -48,7 +48,7 @@ export async function deriveSignInSecret(vaultKeys: VaultKeys, purpose: string):
 
 export function createTokenOperations(
   vaultKeys: VaultKeys,
-): Pick<KeysPort, 'sealToken' | 'openToken' | 'signMessengerOrder'> {
+): Pick<KeysPort, 'sealToken' | 'openToken' | 'signMessengerRequest'> {
   return {
     async sealToken({ purpose, data }) {
       const key = await tokenKey(vaultKeys, purpose);
@@ -74,8 +74,8 @@ export function createTokenOperations(
         key.fill(0);
       }
     },
-    async signMessengerOrder({ data }) {
-      const privateKey = await orderKey(vaultKeys);
+    async signMessengerRequest({ data }) {
+      const privateKey = await getMessengerSigningKey(vaultKeys);
       const { x = '' } = createPublicKey(privateKey).export({ format: 'jwk' });
       return { signature: sign(null, data, privateKey), publicKey: Buffer.from(x, 'base64url') };
     },

@@ -23,7 +23,7 @@ export function serveKeys<Port = never>(
   return startIpcServer<Port>(socketPath, {
     calls: validatedCalls<Port>(requests, port, describeInvalidFields),
     // The error's message may quote secrets, so only its name and location are logged.
-    onFault: (error, method) =>
+    onError: (error, method) =>
       log.error({ method, fault: (error as Error).name, at: stackFrames(error) }, 'fault'),
   });
 }

@@ -20,8 +20,8 @@ import { encryptWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { deriveSignInKeys } from '#node/formats/crypto/sign-in-keys.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type {
+  CreatedWebmailAccount,
   KeysPort,
-  OpenedWebmailAccount,
   ResetWebmailPassword,
   SecretEventRef,
 } from '#node/pki/keys/port.ts';
@@ -60,7 +60,7 @@ export class WebmailKeys {
     return this.#vaultKeys.getOrCreateSecret('webmail-names', () => randomBytes(32));
   }
 
-  async open(request: NewPassword & { address: string }): Promise<OpenedWebmailAccount> {
+  async createAccount(request: NewPassword & { address: string }): Promise<CreatedWebmailAccount> {
     const { address, eventRef } = request;
     const { privateKey, publicKey } = newBoxKey();
     const nameKey = await this.getNameKey();
@@ -71,28 +71,28 @@ export class WebmailKeys {
     return { name, publicKey, key, ...(await this.#issuePassword(subject, request, privateKey)) };
   }
 
-  /** `opened` is the version of the event that carries the account's key. */
+  /** `createdVersion` is the version of the event that carries the account's key. */
   async reset(request: Parameters<KeysPort['resetWebmailPassword']>[0]): Promise<ResetWebmailPassword> {
-    const { stream, opened, sameAs } = request;
+    const { stream, createdVersion, sameAs } = request;
     // Otherwise, whoever knows one account's password could have any other key locked with it.
     if (sameAs && withoutSuffix(sameAs.stream) !== withoutSuffix(stream))
       throw new KeysError('malformed', 'the accounts belong to different addresses');
     const password = sameAs && (await this.getPassword(sameAs.stream, sameAs.version));
-    const { sealed, secret } = await this.#open(stream, opened, 'key', 'pkcs8');
+    const { sealed, secret } = await this.#open(stream, createdVersion, 'key', 'pkcs8');
     // A password that was made short for one account must not lock the key of another.
     const isShort = password === undefined ? request.isShort : isShortPassword(password);
     return this.#issuePassword(sealed.subject, { ...request, isShort }, secret, password);
   }
 
-  async getPrivateKey(stream: string, opened: number, method: SignInMethod): Promise<Buffer> {
-    const { secret } = await this.#open(stream, opened, 'key', 'pkcs8');
+  async getPrivateKey(stream: string, createdVersion: number, method: SignInMethod): Promise<Buffer> {
+    const { secret } = await this.#open(stream, createdVersion, 'key', 'pkcs8');
     const keys = deriveSignInKeys('password', secret);
     for (const [other, key] of keys) if (other !== method) key.fill(0);
     return keys.get(method) as Buffer; // The password's key derives all others.
   }
 
-  async getCodeKeys(stream: string, opened: number): Promise<CodeKeys> {
-    const keys = deriveSignInKeys('sms', await this.getPrivateKey(stream, opened, 'sms'));
+  async getCodeKeys(stream: string, createdVersion: number): Promise<CodeKeys> {
+    const keys = deriveSignInKeys('sms', await this.getPrivateKey(stream, createdVersion, 'sms'));
     const publicKeys = [...keys].map(([method, key]) => [
       method,
       exportRawPublicKey(importBoxPrivateKey(key)),

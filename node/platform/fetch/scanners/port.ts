@@ -30,7 +30,7 @@ export interface ScanEnvelope {
   readonly recipients: readonly string[];
   readonly peerAddress: string;
   readonly helo: string;
-  readonly isInside: boolean;
+  readonly isInternal: boolean;
 }
 
 /** A message travels in consecutive parts with the same `id`. */

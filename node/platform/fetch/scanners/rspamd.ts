@@ -124,7 +124,7 @@ function toEnvelopeHeaders({
   recipients,
   peerAddress,
   helo,
-  isInside,
+  isInternal,
 }: ScanEnvelope): OutgoingHttpHeaders {
   const toAscii = (text: string): string => text.replace(/[^\x21-\x7e]/g, '_');
   return {
@@ -133,6 +133,6 @@ function toEnvelopeHeaders({
     Helo: toAscii(helo),
     ...(isIP(peerAddress) !== 0 && { IP: peerAddress }),
     // For an authenticated user, rspamd skips SPF, DMARC and the block lists.
-    ...(isInside && { User: toAscii(sender) || 'internal' }),
+    ...(isInternal && { User: toAscii(sender) || 'internal' }),
   };
 }

@@ -58,7 +58,7 @@ const partSchema = z.strictObject({
       recipients: z.array(z.string()),
       peerAddress: z.string(),
       helo: z.string(),
-      isInside: z.boolean(),
+      isInternal: z.boolean(),
     })
     .optional(),
 });

@@ -32,7 +32,7 @@ export function createGatedAppend(
 
   async function raiseFormat(format: number): Promise<void> {
     const { members, self } = await view();
-    const older = members.filter(({ role, reads }) => role !== 'witness' && reads < format);
+    const older = members.filter(({ role, maxLogFormat }) => role !== 'witness' && maxLogFormat < format);
     if (older.length > 0) {
       const names = older.map(({ name, version }) => (version === '' ? name : `${name} (${version})`));
       throw new LogError(

@@ -96,7 +96,7 @@ class Simulation {
     this.#isCalm = true;
     await this.#settle(nemesis.isBlocking);
     for (const { node, replica } of this.#gateways) {
-      const { warning } = replica.tamper;
+      const { warning } = replica.tamperMonitor;
       if (nemesis.rogue === null && warning !== '') throw new Error(`${node} cries wolf: ${warning}`);
     }
     this.#history.check(this.#gateways.map(({ disk }) => disk.events));

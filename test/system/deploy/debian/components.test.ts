@@ -16,7 +16,7 @@ import { writeTreeFile } from '../../../../deploy/debian/tree.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-parts-'));
 after(() => rmSync(folder, { recursive: true }));
-const SOURCE = { commit: 'c'.repeat(40), dirty: false, seconds: 0, version: '1.0+2' };
+const SOURCE = { commit: 'c'.repeat(40), dirty: false, epochSeconds: 0, version: '1.0+2' };
 
 /** Depends on `a`, which has its own `b`. `zod` is in dist/, `react` is in the admin UI, and `tool` is only in the lockfile. */
 function example(b: { license?: string } = { license: 'ISC' }) {

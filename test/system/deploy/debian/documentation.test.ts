@@ -68,7 +68,7 @@ describe('provenance', () => {
   after(() => rmSync(folder, { recursive: true }));
 
   it('records the hash, and keeps SHA256SUMS in step with the files', () => {
-    const source = { commit: 'c'.repeat(40), dirty: true, seconds: 0, version: '1' };
+    const source = { commit: 'c'.repeat(40), dirty: true, epochSeconds: 0, version: '1' };
     const make = (name: string, text: string): void => {
       writeTreeFile(folder, name, text);
       writeProvenance([join(folder, name)], { kind: 'test', source, tools: {} });

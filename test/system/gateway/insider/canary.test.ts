@@ -85,8 +85,8 @@ async function readEverything(role: Role): Promise<void> {
     days: 1,
   };
   for (const procedure of ADMIN_PROCEDURES) {
-    const { name, changes, input } = procedure;
-    if (changes || !mayCall(name, [role]) || CONNECTION_TESTS.test(name)) continue;
+    const { name, isMutation, input } = procedure;
+    if (isMutation || !mayCall(name, [role]) || CONNECTION_TESTS.test(name)) continue;
     const required = Object.entries(fieldsOf(procedure)).filter(
       ([, field]) => !field.safeParse(undefined).success,
     );
@@ -98,7 +98,7 @@ async function readEverything(role: Role): Promise<void> {
 
 describe('an insider', () => {
   it('has an attempt for every procedure that changes something, or a reason why not', () => {
-    const changes = ADMIN_PROCEDURES.filter(({ changes }) => changes).map(({ name }) => name);
+    const changes = ADMIN_PROCEDURES.filter(({ isMutation }) => isMutation).map(({ name }) => name);
     const isCovered = (name: string): boolean =>
       name in attempts ||
       ON_REQUESTS.includes(name) ||

@@ -25,13 +25,13 @@ describe('the etcd version', () => {
   for (const [verdict, versions] of [
     ['refused', ['2.3.8', '3.3.27', '3.4.0', '3.4.21', '3.5.0', '3.5.5', '4.0.0']],
     ['warned', ['3.4.22', '3.4.23', '3.4.99', '3.5.6', '3.5.32', '3.6.0', '3.6.13', '3.7.0', '3.8.0']],
-    ['fine', ['3.5.99', ...[...PATCH_RECOMMENDED].map(([minor, patch]) => `3.${minor}.${patch}`)]],
+    ['ok', ['3.5.99', ...[...PATCH_RECOMMENDED].map(([minor, patch]) => `3.${minor}.${patch}`)]],
   ] as const)
     it(`is ${verdict}: ${versions.join(' ')}`, () => {
       for (const text of versions) {
         const checked = checkVersion(version(text));
         assert.equal(checked.verdict, verdict, text);
-        if (checked.verdict !== 'fine') assert.match(checked.reason, new RegExp(text.replaceAll('.', '\\.')));
+        if (checked.verdict !== 'ok') assert.match(checked.reason, new RegExp(text.replaceAll('.', '\\.')));
       }
     });
 

@@ -49,10 +49,10 @@ const complete = (name: string, of = 2): ClusterCommand => {
   return { type: 'CompleteDeparture', node: nodeOf(name), startedAt: of, at: 3 };
 };
 const giveUp = (name: string, of = 2): ClusterCommand => {
-  return { type: 'GiveUpDeparture', node: nodeOf(name), startedAt: of, why: REASON, at: 3 };
+  return { type: 'AbortDeparture', node: nodeOf(name), startedAt: of, reason: REASON, at: 3 };
 };
 const callOff = (name: string): ClusterCommand => {
-  return { type: 'CallOffDeparture', node: nodeOf(name), at: 3 };
+  return { type: 'CancelDeparture', node: nodeOf(name), at: 3 };
 };
 const givenUp: ClusterEvent = { type: 'DepartureGivenUp', node: nodeOf('c'), why: REASON, at: 3 };
 const calledOff: ClusterEvent = { type: 'DepartureCalledOff', node: nodeOf('c'), at: 3 };

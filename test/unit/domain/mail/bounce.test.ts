@@ -10,7 +10,7 @@ const FROM = 'From: Alice <alice@example.org>';
 function bounce(fields: readonly string[], body = 'text'): boolean {
   const parsed = parseMime(toOctets(Buffer.from(`${fields.join('\r\n')}\r\n\r\n${body}\r\n`)));
   assert.ok(parsed.kind === 'continue');
-  return isBounce(parsed.mail);
+  return isBounce(parsed.value);
 }
 
 const report = (type: string, second: string): [string[], string] => [

@@ -4,7 +4,7 @@ import { firstValue, parseHeader } from '#domain/formats/mime/header.ts';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { addConversationReference, parseConversationReference } from '#domain/mail/conversation-reference.ts';
 import { applyEdits } from '#domain/mail/headers/rewrite.ts';
-import { MARK } from '#domain/policy/planning/conversation-marks.ts';
+import { CONVERSATION_MARK } from '#domain/policy/planning/conversation-marks.ts';
 
 function rewrite(fields: string, marks: number, hasOtherGateways: boolean) {
   const bytes = Buffer.from(`${fields}\nSubject: Results\n\n`.replaceAll('\n', '\r\n'));
@@ -16,7 +16,7 @@ function rewrite(fields: string, marks: number, hasOtherGateways: boolean) {
 }
 
 /** The entries of References afterwards, in a cluster. */
-const references = (fields: string, marks: number = MARK.encrypted): string[] =>
+const references = (fields: string, marks: number = CONVERSATION_MARK.encrypted): string[] =>
   firstValue(rewrite(fields, marks, true), 'references')!.split(/\s+/);
 
 const [reference] = references('Message-ID: <root@a.example>');
@@ -38,10 +38,13 @@ it('takes In-Reply-To only if it has a single ID', () => {
 });
 
 it('on a standalone gateway, only stands in for a missing Message-ID', () => {
-  const withoutId = rewrite('From: bob@a.example', MARK.encrypted, false);
-  assert.equal(parseConversationReference(firstValue(withoutId, 'message-id')!)?.marks, MARK.encrypted);
+  const withoutId = rewrite('From: bob@a.example', CONVERSATION_MARK.encrypted, false);
   assert.equal(
-    firstValue(rewrite('Message-ID: <root@a.example>', MARK.encrypted, false), 'references'),
+    parseConversationReference(firstValue(withoutId, 'message-id')!)?.marks,
+    CONVERSATION_MARK.encrypted,
+  );
+  assert.equal(
+    firstValue(rewrite('Message-ID: <root@a.example>', CONVERSATION_MARK.encrypted, false), 'references'),
     null,
   );
 });
@@ -51,8 +54,11 @@ it('differs between threads, so that no client merges them', () => {
 });
 
 it('carries the marks, and whether the subject was hidden', () => {
-  assert.deepEqual(parseConversationReference(reference!), { domain: 'example.org', marks: MARK.encrypted });
-  const marks = MARK.encrypted | MARK.subjectHidden;
+  assert.deepEqual(parseConversationReference(reference!), {
+    domain: 'example.org',
+    marks: CONVERSATION_MARK.encrypted,
+  });
+  const marks = CONVERSATION_MARK.encrypted | CONVERSATION_MARK.subjectHidden;
   const [hidden] = references(`Message-ID: <reply@a.example>\nReferences: ${reference}`, marks);
   assert.equal(parseConversationReference(hidden!)?.marks, marks);
   assert.equal(parseConversationReference('<root.protected@example.org>'), null);

@@ -11,7 +11,7 @@ import { inspectForTransport, isSevenBit } from '#domain/formats/mime/findings.t
 import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { repairMessage } from '#domain/formats/mime/repair.ts';
 import { entityChunks } from '#domain/formats/mime/split-header.ts';
-import { sizeOf } from '#domain/formats/mime/text.ts';
+import { totalByteLength } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
 import { disarmMessage } from '#domain/mail/disarm/disarm-message.ts';
@@ -73,9 +73,9 @@ function exercise(bytes: Buffer, octets: Octets): void {
     assert.equal(result.name, 'too-complex');
     return;
   }
-  const root: MimeEntity = result.mail;
+  const root: MimeEntity = result.value;
   for (const entity of walkEntities(root)) {
-    sizeOf(decodedBody(octets, entity));
+    totalByteLength(decodedBody(octets, entity));
     for (const field of entity.header.fields) parseAddressList(field.value);
   }
   parseFrom(root.header.fields);
@@ -89,16 +89,16 @@ function exercise(bytes: Buffer, octets: Octets): void {
     const inside = parseMime(toOctets(part));
     const outside = parseMime(toOctets(outer));
     if (inside.kind === 'continue' && outside.kind === 'continue')
-      restoreHeader(outside.mail.header, inside.mail, []);
+      restoreHeader(outside.value.header, inside.value, []);
   }
   const mended = repairMessage(octets, root, () => 'new');
   if (mended !== null) parseMime(mended);
   const cleaned = joinBytes(applyEdits(octets, root.header, stripForged(root)));
   const again = parseMime(toOctets(cleaned));
-  if (again.kind === 'continue') assert.equal(stripForged(again.mail).length, 0);
+  if (again.kind === 'continue') assert.equal(stripForged(again.value).length, 0);
   const disarmed = disarmMessage(octets, root);
   if (disarmed !== null)
-    assert.doesNotMatch(joinBytes(disarmed.pieces).toString('latin1', 0, 200), /^\s*<script/);
+    assert.doesNotMatch(joinBytes(disarmed.chunks).toString('latin1', 0, 200), /^\s*<script/);
   const report = buildDsn({
     kind: 'failed', reportingMta: 'g.example', sender: 'a@b.example', envid: null, arrivalMs: 0, nowMs: 0, messageId: '<a@b>', boundary: 'b',
     recipients: [], original: root.header,

@@ -10,7 +10,7 @@ function parse(text: string) {
   const octets = toOctets(Buffer.from(`${text}\n\n`.replaceAll('\n', '\r\n')));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
-  return { octets, entity: parsed.mail };
+  return { octets, entity: parsed.value };
 }
 
 function isRelated(text: string, original = ORIGINAL): boolean {

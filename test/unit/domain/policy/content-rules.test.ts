@@ -215,7 +215,7 @@ describe('a rule in monitor mode', () => {
     const all = rule('all', { always: true }, HOLD, monitor);
     assert.equal(ruleWarnings([all, REST]), '');
     assert.match(ruleWarnings([REST, all]), /never reached/);
-    const { book: only } = compileRules([all]);
+    const { source: only } = compileRules([all]);
     assert.equal(coverageGaps(only).length, 3);
     assert.deepEqual(ruleOnlyRecipients(only), []);
     assert.equal(ruleSetSchemaVersion(only), 7);
@@ -283,8 +283,8 @@ describe('any rules on content', () => {
       const found: Found = ({ query }) => findings[WORDS.indexOf(query.words[0]!.entries[0]!)]!;
       const plan = searchAndPlan(rules, found, past, m, to);
       const acting = compileRuleSet({
-        ...rules.book,
-        rules: rules.book.rules.filter(({ monitor }) => !monitor),
+        ...rules.source,
+        rules: rules.source.rules.filter(({ monitor }) => !monitor),
       });
       const everything = withFindings(
         to,

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import { conversationFacts, isConfidential, MARK } from '#domain/policy/planning/conversation-marks.ts';
+import {
+  CONVERSATION_MARK,
+  conversationFacts,
+  isConfidential,
+} from '#domain/policy/planning/conversation-marks.ts';
 import { decide } from '#domain/policy/planning/decide.ts';
 import {
   decideAndRecord,
@@ -100,38 +104,38 @@ const protection = (...input: Parameters<typeof plan>) => plan(...input).copies[
 
 it('encrypts a protected conversation under every template', () => {
   for (const name of [...RULE_SET_TEMPLATES, 'health', 'finance', 'legal'] as const) {
-    const { rule, copies } = plan(ruleSetTemplate(name, ['ceo@example.org']), MARK.encrypted);
+    const { rule, copies } = plan(ruleSetTemplate(name, ['ceo@example.org']), CONVERSATION_MARK.encrypted);
     assert.deepEqual([rule, copies[0]?.protection.encrypt], ['Protected conversation', 'pdf'], name);
   }
 });
 
 it('encrypts a reply to a portal message without a rule, by the method that the recipient uses', () => {
   const relay = parse([RELAY]);
-  assert.equal(protection(relay, MARK.portal)?.encrypt, 'pdf');
+  assert.equal(protection(relay, CONVERSATION_MARK.portal)?.encrypt, 'pdf');
   assert.equal(
-    protection(relay, MARK.portal, {}, { ...patient, hasWebmailAccount: true })?.encrypt,
+    protection(relay, CONVERSATION_MARK.portal, {}, { ...patient, hasWebmailAccount: true })?.encrypt,
     'webmail',
   );
-  assert.equal(protection(relay, MARK.encrypted)?.encrypt, null);
+  assert.equal(protection(relay, CONVERSATION_MARK.encrypted)?.encrypt, null);
 });
 
 it('quarantines a bounce that could quote a portal message', () => {
   const unreachable = { ...patient, possible: { smime: false, openpgp: false, pdf: false } };
   const bounce = { sender: null, author: null, isBounce: true };
-  assert.equal(plan(parse([RELAY]), MARK.portal, bounce, unreachable).end.kind, 'hold');
+  assert.equal(plan(parse([RELAY]), CONVERSATION_MARK.portal, bounce, unreachable).end.kind, 'hold');
 });
 
 it('allows an emailed code only in a conversation with a visitor alone', () => {
   const template = ruleSetTemplate('where-possible');
-  assert.deepEqual(protection(template, MARK.visitor)?.signIn, ['email']);
-  for (const other of [MARK.portal, MARK.encrypted])
-    assert.equal(protection(parse([RELAY]), MARK.visitor | other)?.encrypt, 'pdf');
+  assert.deepEqual(protection(template, CONVERSATION_MARK.visitor)?.signIn, ['email']);
+  for (const other of [CONVERSATION_MARK.portal, CONVERSATION_MARK.encrypted])
+    assert.equal(protection(parse([RELAY]), CONVERSATION_MARK.visitor | other)?.encrypt, 'pdf');
 });
 
 it('never takes a message past a stricter rule', () => {
   const exemption = rule('exemption', { protectedConversation: true }, { do: 'nothing' });
   for (const first of [CONVERSATION, exemption]) {
-    for (const marks of [MARK.encrypted, MARK.portal]) {
+    for (const marks of [CONVERSATION_MARK.encrypted, CONVERSATION_MARK.portal]) {
       const above = (action: object) => parse([first, rule('strict', { always: true }, action)]);
       assert.equal(plan(above({ do: 'hold' }), marks).end.kind, 'hold');
       assert.equal(plan(above(encrypt('smime')), marks).end.kind, 'back-to-sender');
@@ -143,12 +147,18 @@ it('never takes a message past a stricter rule', () => {
 it('records an override, which needs permission and does not cover portal messages', () => {
   const command = { commands: new Set(['plain']) };
   const allowed = parse([CONVERSATION, RELAY], { conversationOverride: 'plain' });
-  const { copies, reasons } = plan(allowed, MARK.encrypted, command);
+  const { copies, reasons } = plan(allowed, CONVERSATION_MARK.encrypted, command);
   assert.equal(copies[0]?.protection.encrypt, null);
   assert.match(reasons.map(formatReason).join(), /sender lifted the protection/);
-  assert.equal(protection(allowed, MARK.portal, command)?.encrypt, 'pdf');
-  assert.match(plan(allowed, MARK.portal, command).reasons.map(formatReason).join(), /has no effect/);
-  assert.equal(protection(parse([CONVERSATION, RELAY]), MARK.encrypted, command)?.encrypt, 'pdf');
+  assert.equal(protection(allowed, CONVERSATION_MARK.portal, command)?.encrypt, 'pdf');
+  assert.match(
+    plan(allowed, CONVERSATION_MARK.portal, command).reasons.map(formatReason).join(),
+    /has no effect/,
+  );
+  assert.equal(
+    protection(parse([CONVERSATION, RELAY]), CONVERSATION_MARK.encrypted, command)?.encrypt,
+    'pdf',
+  );
   assert.ok('problems' in parseRuleSet({ ...allowed, conversationOverride: 'unknown' }));
 });
 
@@ -163,7 +173,7 @@ it('offers the rule where it is needed, with the methods of the rule for {secure
   const old = parse([rule('secure', { command: 'secure' }, encrypt('webmail')), RELAY]);
   const added = withConversationRule(old)!;
   assert.deepEqual([old, added, DEFAULT_RULE_SET].map(lacksConversationRule), [true, false, false]);
-  assert.equal(protection(added, MARK.encrypted)?.encrypt, 'webmail');
+  assert.equal(protection(added, CONVERSATION_MARK.encrypted)?.encrypt, 'webmail');
   const lenient = parse([
     rule('secure', { command: 'secure' }, { ...encrypt('webmail'), otherwise: 'clear' }),
     RELAY,
@@ -182,9 +192,9 @@ it('does not exempt a meeting request in a protected conversation', () => {
   const meeting = { isCalendar: true };
   for (const meetingRequests of ['signed', 'untouched'] as const) {
     const ruleSet = { ...ruleSetTemplate('everything-or-pdf'), meetingRequests };
-    assert.equal(protection(ruleSet, MARK.encrypted, meeting)?.encrypt, 'pdf');
+    assert.equal(protection(ruleSet, CONVERSATION_MARK.encrypted, meeting)?.encrypt, 'pdf');
     assert.equal(protection(ruleSet, 0, meeting)?.encrypt, null);
     const withoutRule = parse([rule('all', { always: true }, encrypt('pdf'))], { meetingRequests });
-    assert.equal(protection(withoutRule, MARK.encrypted, meeting)?.encrypt, null);
+    assert.equal(protection(withoutRule, CONVERSATION_MARK.encrypted, meeting)?.encrypt, null);
   }
 });

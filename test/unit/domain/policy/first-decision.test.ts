@@ -17,7 +17,7 @@ const SMIME = { encrypt: 'smime', headers: 'copied' };
 const rules = (passes) => compileRules([{ name: 'now', when: { always: true }, passes }]);
 const first = (passes, encrypted = [SMIME], more = {}) => ({
   rule: 'first',
-  passes: rules(passes).book.rules[0].passes,
+  passes: rules(passes).source.rules[0].passes,
   encrypted,
   ...more,
 });

@@ -107,11 +107,11 @@ describe('the detected type', () => {
 
   it('is determined only for a rule that can apply, which needs the new schema', () => {
     const needs = (when: object) =>
-      needsDetectedTypes(ruleSet(when).book, { ...mail, attachments: [declared] }, partner);
+      needsDetectedTypes(ruleSet(when).source, { ...mail, attachments: [declared] }, partner);
     const incoming = { all: [{ direction: 'incoming' }, { attachment: PROGRAM }] };
     assert.deepEqual([{ attachment: PROGRAM }, incoming, PDF].map(needs), [true, false, false]);
     assert.deepEqual(
-      [incoming, PDF].map((when) => ruleSetSchemaVersion(ruleSet(when).book)),
+      [incoming, PDF].map((when) => ruleSetSchemaVersion(ruleSet(when).source)),
       [7, 1],
     );
   });

@@ -20,7 +20,7 @@ const ship = (change: Partial<Delegation> = {}): Delegation => ({
 });
 const { given } = specification(delegationDecider);
 const appoint = (change: Partial<Delegation> = {}, at = 1) => ({
-  type: 'AppointDeputy' as const,
+  type: 'AppointDelegate' as const,
   ...ship(change),
   at,
 });
@@ -51,11 +51,11 @@ describe('a delegate', () => {
   });
 
   it('can be removed early', () => {
-    given(appointed).when({ type: 'DismissDeputy', at: 2 }).records({ type: 'DeputyDismissed', at: 2 });
+    given(appointed).when({ type: 'RemoveDelegate', at: 2 }).records({ type: 'DeputyDismissed', at: 2 });
     given(appointed)
-      .when({ type: 'DismissDeputy', at: 20 * day })
+      .when({ type: 'RemoveDelegate', at: 20 * day })
       .refuses('no-deputy');
-    given().when({ type: 'DismissDeputy', at: 2 }).refuses('no-deputy');
+    given().when({ type: 'RemoveDelegate', at: 2 }).refuses('no-deputy');
   });
 
   const among =

@@ -47,10 +47,10 @@ describe('the mail domain of an organisation', () => {
       .records(added, given1);
   });
   it('belongs to the first organisation by default', () => {
-    given(added).when({ type: 'ChooseOrganisation', organisation: 'first', at: 2 }).recordsNothing();
-    given(added).when({ type: 'ChooseOrganisation', organisation: 'town-hall', at: 1 }).records(given1);
+    given(added).when({ type: 'AssignOrganisation', organisation: 'first', at: 2 }).recordsNothing();
+    given(added).when({ type: 'AssignOrganisation', organisation: 'town-hall', at: 1 }).records(given1);
     given(added, given1)
-      .when({ type: 'ChooseOrganisation', organisation: 'town-hall', at: 3 })
+      .when({ type: 'AssignOrganisation', organisation: 'town-hall', at: 3 })
       .recordsNothing();
   });
 });

@@ -20,7 +20,7 @@ const jo = entry('jo@example.org', { attributes: { department: ['HR'] }, groups:
 describe('a user list', () => {
   const { given } = specification(userListDecider);
   const importing = {
-    type: 'ImportPeopleList',
+    type: 'ImportUserList',
     list: 'Staff',
     kind: 'people',
     version: 0,
@@ -68,8 +68,8 @@ describe('a user list', () => {
   });
   it('can be removed and created again', () => {
     const removed: UserListEvent = { type: 'PeopleListRemoved', at: 2 };
-    given(imported).when({ type: 'RemovePeopleList', at: 2 }).records(removed);
-    given(imported, removed).when({ type: 'RemovePeopleList', at: 3 }).recordsNothing();
+    given(imported).when({ type: 'RemoveUserList', at: 2 }).records(removed);
+    given(imported, removed).when({ type: 'RemoveUserList', at: 3 }).recordsNothing();
     given(imported, removed)
       .when({ ...importing, kind: 'groups', version: 2, size: 20 })
       .records({ ...imported, kind: 'groups' });

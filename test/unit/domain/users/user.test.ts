@@ -38,11 +38,11 @@ describe('a mail domain', () => {
     given().when({ type: 'ChangeMailDomain', settings, at: 2 }).refuses('not-ours');
   });
   it('publishes its keys by default', () => {
-    given(added).when({ type: 'ChoosePublication', published: true, at: 2 }).recordsNothing();
+    given(added).when({ type: 'SetKeyPublication', published: true, at: 2 }).recordsNothing();
     const hidden: MailDomainEvent = { type: 'PublicationChosen', published: false, at: 2 };
-    given(added).when({ type: 'ChoosePublication', published: false, at: 2 }).records(hidden);
-    given(added, hidden).when({ type: 'ChoosePublication', published: false, at: 3 }).recordsNothing();
-    given().when({ type: 'ChoosePublication', published: false, at: 2 }).refuses('not-ours');
+    given(added).when({ type: 'SetKeyPublication', published: false, at: 2 }).records(hidden);
+    given(added, hidden).when({ type: 'SetKeyPublication', published: false, at: 3 }).recordsNothing();
+    given().when({ type: 'SetKeyPublication', published: false, at: 2 }).refuses('not-ours');
   });
   it('can be removed and added again', () => {
     given(added).when({ type: 'RemoveMailDomain', at: 3 }).records(removed);
@@ -76,31 +76,31 @@ describe('a user', () => {
       given()
         .when({ type: 'EnrolPerson', ...alice, name, at: 1 })
         .refuses('malformed-name');
-      given(enrolled).when({ type: 'ChangePerson', name, language: 'en', at: 1 }).refuses('malformed-name');
+      given(enrolled).when({ type: 'UpdateUser', name, language: 'en', at: 1 }).refuses('malformed-name');
     }
   });
   it('changes name and language', () => {
     const changed: UserEvent = { type: 'PersonChanged', name: 'Alice B.', language: 'de', at: 2 };
-    given(enrolled).when({ type: 'ChangePerson', name: 'Alice B.', language: 'de', at: 2 }).records(changed);
+    given(enrolled).when({ type: 'UpdateUser', name: 'Alice B.', language: 'de', at: 2 }).records(changed);
     given(enrolled, changed)
-      .when({ type: 'ChangePerson', name: 'Alice B.', language: 'de', at: 3 })
+      .when({ type: 'UpdateUser', name: 'Alice B.', language: 'de', at: 3 })
       .recordsNothing();
   });
   it('is provisioned with keys, of which the latest apply', () => {
     const equipped: UserEvent = { type: 'PersonEquippedWithSmime', smime, at: 2 };
-    given(enrolled).when({ type: 'EquipWithSmime', smime, at: 2 }).records(equipped);
+    given(enrolled).when({ type: 'ProvisionSmime', smime, at: 2 }).records(equipped);
     const state = given(enrolled, equipped).state();
     assert.deepEqual(state.status === 'enrolled' && state.smime, smime);
     const openPgp = { keyId: 'k2', fingerprint: 'ff', notAfter: null };
     given(enrolled)
-      .when({ type: 'EquipWithOpenPgp', openPgp, at: 2 })
+      .when({ type: 'ProvisionOpenPgp', openPgp, at: 2 })
       .records({ type: 'PersonEquippedWithOpenPgp', openPgp, at: 2 });
-    given().when({ type: 'EquipWithSmime', smime, at: 2 }).refuses('not-enrolled');
+    given().when({ type: 'ProvisionSmime', smime, at: 2 }).refuses('not-enrolled');
   });
   it('can be removed, and starts afresh when enrolled again', () => {
-    given(enrolled).when({ type: 'RemovePerson', at: 9 }).records(removed);
-    given(enrolled, removed).when({ type: 'RemovePerson', at: 9 }).recordsNothing();
-    given().when({ type: 'RemovePerson', at: 9 }).refuses('not-enrolled');
+    given(enrolled).when({ type: 'RemoveUser', at: 9 }).records(removed);
+    given(enrolled, removed).when({ type: 'RemoveUser', at: 9 }).recordsNothing();
+    given().when({ type: 'RemoveUser', at: 9 }).refuses('not-enrolled');
     given(enrolled, removed)
       .when({ type: 'EnrolPerson', ...alice, isOnDemand: true, at: 10 })
       .refuses('withdrawn');
@@ -114,7 +114,7 @@ describe('a user', () => {
   const link = { directory: 'office', id: '07' };
   const linked: UserEvent = { type: 'PersonEnrolled', ...alice, link, at: 1 };
   const retired: UserEvent = { type: 'PersonRetired', now: null, at: 5 };
-  const retire = { type: 'RetirePerson', directory: 'office', now: null, at: 5 } as const;
+  const retire = { type: 'RetireUser', directory: 'office', now: null, at: 5 } as const;
   it('is retired only by the directory that is responsible for the seat', () => {
     given(linked).when(retire).records(retired);
     given(linked, retired).when(retire).recordsNothing();
@@ -123,7 +123,7 @@ describe('a user', () => {
       .when({ ...retire, directory: 'branch' })
       .refuses('of-another-directory');
     const kept: UserEvent = { type: 'PersonLinked', link: null, at: 2 };
-    given(linked).when({ type: 'LinkPerson', link: null, at: 2 }).records(kept);
+    given(linked).when({ type: 'LinkUser', link: null, at: 2 }).records(kept);
     given(linked, kept).when(retire).refuses('of-another-directory');
   });
   it('is restored by the directory with the same keys, unless an operator has prevented that', () => {
@@ -140,7 +140,7 @@ describe('a user', () => {
     given(linked, retired)
       .when({ ...back, isOnDemand: true })
       .refuses('withdrawn');
-    given(linked, retired).when({ type: 'RemovePerson', at: 9 }).records(removed);
+    given(linked, retired).when({ type: 'RemoveUser', at: 9 }).records(removed);
     given(linked, retired, removed).when(back).refuses('withdrawn');
   });
 });

@@ -6,7 +6,7 @@ import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
-import type { AuthorityRow } from '#ui/api/types.ts';
+import type { CaRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddButton } from '#ui/components/buttons.tsx';
 import { badgeColumn, dateColumn } from '#ui/components/columns.tsx';
@@ -70,7 +70,7 @@ export function AuthoritiesPage() {
   );
 }
 
-const authorityColumns = (t: TFunction): Column<AuthorityRow>[] => [
+const authorityColumns = (t: TFunction): Column<CaRow>[] => [
   {
     label: t('list.name'),
     value: (row) => row.name,
@@ -90,13 +90,13 @@ const authorityColumns = (t: TFunction): Column<AuthorityRow>[] => [
   badgeColumn(t('list.state'), (row) => t(`authorities.state.${authorityState(row)}`), authorityTone),
 ];
 
-function authorityTone(row: AuthorityRow): 'bad' | 'none' | 'good' {
+function authorityTone(row: CaRow): 'bad' | 'none' | 'good' {
   if (row.revoked) return 'bad';
   return authorityState(row) === 'rests' ? 'none' : 'good';
 }
 
 /** A key under `authorities.state`: `away` if the private key is offline, `rests` if the CA no longer issues. */
-function authorityState({ revoked, key, issues, purpose }: AuthorityRow): string {
+function authorityState({ revoked, key, issues, purpose }: CaRow): string {
   if (revoked) return 'revoked';
   if (key === 'away') return 'away';
   return issues.length > 1 ? 'all' : (issues[0] ?? (purpose === 'root' ? 'root' : 'rests'));

@@ -11,7 +11,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
-import type { SharedKeys } from '#ui/api/types.ts';
+import type { DomainKeyList } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { DomainLink } from '#ui/components/address-link.tsx';
 import { IconButton } from '#ui/components/buttons.tsx';
@@ -113,7 +113,7 @@ export function DomainKeysCard() {
 }
 
 /** The company key has an empty domain. */
-type DomainRow = SharedKeys['domains'][number];
+type DomainRow = DomainKeyList['domains'][number];
 
 function KeysCell({ row, owner, technology }: { row: DomainRow; owner: string; technology: Technology }) {
   const { t } = useTranslation();

@@ -7,7 +7,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
-import type { AuthorityRow, ReissueProgress } from '#ui/api/types.ts';
+import type { CaRow, ReissueProgress } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
@@ -22,7 +22,7 @@ import { OrderForecast } from './order-forecast.tsx';
 const ACTIVE_POLL_MS = 2_000;
 type ReissueAction = 'pause' | 'resume' | 'cancel';
 
-export function ReissueCard({ authorities }: { authorities: readonly AuthorityRow[] }) {
+export function ReissueCard({ authorities }: { authorities: readonly CaRow[] }) {
   const { t } = useTranslation();
   const can = useCan();
   const [starting, setStarting] = useState(false);
@@ -115,7 +115,7 @@ function parseScope(value: string): Plan['scope'] {
 }
 
 /** Chooses who gets new certificates, at what rate, and what happens to the old ones. */
-function ReissueDialog({ authorities, onClose }: { authorities: readonly AuthorityRow[]; onClose(): void }) {
+function ReissueDialog({ authorities, onClose }: { authorities: readonly CaRow[]; onClose(): void }) {
   const { t } = useTranslation();
   const redirectForApproval = useApprovalRedirect();
   const form = useForm({

@@ -21,8 +21,8 @@ import { formatFingerprint, formatValidity, shortName } from '../certificate-tex
 import { type Decision, DecisionDialog } from '../decision-dialog.tsx';
 import { BulkTrustButton } from '../trust-button.tsx';
 import { OtherPendingNotices } from '../trust-notices.tsx';
-import { UndecidedCard } from '../trusted/undecided-card.tsx';
-import { useMayChange } from '../use-may-change.ts';
+import { PendingCasCard } from '../trusted/pending-cas-card.tsx';
+import { useCanChangeCertificate } from '../use-can-change-certificate.ts';
 
 // A `Conflict` pairs the key in use (`inUse`) with the newly received one (`came`).
 interface PendingDecision {
@@ -35,7 +35,7 @@ export function ConflictsPage() {
   const can = useCan();
   const [pendingDecision, setPendingDecision] = useState<PendingDecision | null>(null);
   const [openConflict, setOpenConflict] = useState<Conflict | null>(null);
-  const canDecide = useMayChange()('partner');
+  const canDecide = useCanChangeCertificate()('partner');
   const renderButtons = (conflict: Conflict) => {
     const decide = (decision: Decision): void => {
       setOpenConflict(null);
@@ -120,7 +120,7 @@ export function ConflictsPage() {
           }
           empty={<EmptyList icon={IconCircleCheck} topic="conflicts.none" />}
         />
-        {can('authorities.undecided') && <UndecidedCard />}
+        {can('authorities.undecided') && <PendingCasCard />}
       </Stack>
       {openConflict && (
         <SidePanel title={openConflict.address} onClose={() => setOpenConflict(null)}>

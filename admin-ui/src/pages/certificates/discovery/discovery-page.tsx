@@ -114,9 +114,9 @@ function LookUpForm() {
 
 type ReviewAction = 'approve' | 'reject' | 'forget';
 
-type Discovered = DiscoveryState['discovered'][number];
+type DiscoveredDomain = DiscoveryState['discovered'][number];
 
-const discoveryStatus = ({ pending, isCovered, keys }: Discovered) => {
+const discoveryStatus = ({ pending, isCovered, keys }: DiscoveredDomain) => {
   if (pending) return { text: 'discovery.pending', tone: 'warn' } as const;
   if (!isCovered) return { text: 'discovery.excluded', tone: 'none' } as const;
   const isUsable = keys.some(({ problem }) => !problem);
@@ -125,13 +125,13 @@ const discoveryStatus = ({ pending, isCovered, keys }: Discovered) => {
     : ({ text: 'certificateState.notUsable', tone: 'none' } as const);
 };
 
-function DiscoveredTable({ rows }: { rows: readonly Discovered[] }) {
+function DiscoveredTable({ rows }: { rows: readonly DiscoveredDomain[] }) {
   const { t } = useTranslation();
   const [openKey, setOpenKey] = useState<string>();
   const openRow = rows.find(({ domain }) => domain === openKey);
   return (
     <>
-      <DataTable<Discovered>
+      <DataTable<DiscoveredDomain>
         bare
         name={t('discovery.discovered')}
         rows={rows.toSorted((a, b) => Number(!a.pending) - Number(!b.pending))}
@@ -176,7 +176,7 @@ function DiscoveredTable({ rows }: { rows: readonly Discovered[] }) {
   );
 }
 
-function ReviewButtons({ row: { domain, pending } }: { row: Discovered }) {
+function ReviewButtons({ row: { domain, pending } }: { row: DiscoveredDomain }) {
   const { t } = useTranslation();
   const can = useCan();
   // The dialog keeps the key that it was opened for, even if the list is refreshed meanwhile.

@@ -19,7 +19,7 @@ import { useRestoredState } from '#ui/components/use-restored-state.ts';
 import { SettingSwitches } from '#ui/pages/system/settings/setting-switches.tsx';
 import { shortName } from '../certificate-text.ts';
 import { ImportDialog } from '../import-dialog.tsx';
-import { RemedyButton } from './remedy-button.tsx';
+import { RenewalButton } from './renewal-button.tsx';
 
 const DAYS = ['30', '90', '365'] as const;
 // The API calls expiring items `endings`, their owner `whose` and their kind `what`.
@@ -90,7 +90,7 @@ export function ExpiringPage() {
           },
           { label: t('ending.todo'), value: (row) => t(adviceKey(row)), width: '32%' },
         ]}
-        rowActions={(row) => <RemedyButton row={row} onImport={() => setImporting(true)} />}
+        rowActions={(row) => <RenewalButton row={row} onImport={() => setImporting(true)} />}
       />
       <Group>
         <SubtleButton

@@ -12,8 +12,8 @@ import { saveFile } from '#ui/components/files.ts';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { type Decision, DecisionDialog } from '../decision-dialog.tsx';
-import { PrivateFileDialog } from '../private-file-dialog.tsx';
-import { useMayChange } from '../use-may-change.ts';
+import { PrivateKeyExportDialog } from '../private-key-export-dialog.tsx';
+import { useCanChangeCertificate } from '../use-can-change-certificate.ts';
 
 export function CertificateActions({ certificate }: { certificate: CertificateDetail }) {
   const { t } = useTranslation();
@@ -23,7 +23,7 @@ export function CertificateActions({ certificate }: { certificate: CertificateDe
   const { trust, kind, technology, revoked } = certificate;
   // The company key has no address, because nobody encrypts to it.
   const isOwnOpenPgp = kind === 'own' && technology === 'openpgp' && certificate.addresses.length > 0;
-  const mayChange = useMayChange()(kind) && !revoked;
+  const mayChange = useCanChangeCertificate()(kind) && !revoked;
   const canDecide = can('certificates.setTrust') && mayChange;
   return (
     <>
@@ -48,7 +48,7 @@ export function CertificateActions({ certificate }: { certificate: CertificateDe
           {t('decision.revoke.action')}
         </SecondaryButton>
       )}
-      <PrivateFileDialog
+      <PrivateKeyExportDialog
         opened={exporting}
         title={t('decision.exportPrivate.title')}
         explanation={t('decision.exportPrivate.text', { name: certificate.addresses[0] ?? certificate.name })}

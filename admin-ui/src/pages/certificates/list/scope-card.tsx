@@ -17,7 +17,7 @@ import { Card } from '#ui/components/layout.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
-import { useMayChange } from '../use-may-change.ts';
+import { useCanChangeCertificate } from '../use-can-change-certificate.ts';
 
 type TagSetting = CertificateDetail['reach']['tags'][number];
 
@@ -31,7 +31,9 @@ export function ScopeCard({ certificate }: { certificate: CertificateDetail }) {
   const [edit, setEdit] = useState<ScopeEdit | null>(null);
   const { assignedTo, tags } = certificate.reach;
   const canAssign =
-    useMayChange()(certificate.kind) && can('certificates.assign') && certificate.kind !== 'authority';
+    useCanChangeCertificate()(certificate.kind) &&
+    can('certificates.assign') &&
+    certificate.kind !== 'authority';
   return (
     <Card title={t('reach.title')} align="flex-start">
       {assignedTo.length === 0 && certificate.kind === 'partner' && (

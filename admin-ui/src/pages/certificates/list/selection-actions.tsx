@@ -9,7 +9,7 @@ import { saveBlob } from '#ui/components/files.ts';
 import { toastError } from '#ui/components/toast.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { BulkTrustButton } from '../trust-button.tsx';
-import { useMayChange } from '../use-may-change.ts';
+import { useCanChangeCertificate } from '../use-can-change-certificate.ts';
 
 interface SelectionProps {
   readonly rows: readonly CertificateRow[];
@@ -40,7 +40,7 @@ async function exportRows(rows: readonly CertificateRow[]): Promise<void> {
 export function SelectionActions({ rows, getName, onDone }: SelectionProps) {
   const { t } = useTranslation();
   const can = useCan();
-  const mayChange = useMayChange();
+  const mayChange = useCanChangeCertificate();
   const download = useAction(() => exportRows(rows).catch(toastError));
   const changeableItems = (trust: CertificateRow['trust']) =>
     rows

@@ -24,7 +24,7 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import type { Tone } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { shortName } from '../certificate-text.ts';
-import { PrivateFileDialog } from '../private-file-dialog.tsx';
+import { PrivateKeyExportDialog } from '../private-key-export-dialog.tsx';
 
 const route = getRouteApi('/certificates/recovery');
 
@@ -128,7 +128,7 @@ function RecoverableKeys({ address }: { address: string }) {
                 </Button>
               </Group>
             )}
-            <PrivateFileDialog
+            <PrivateKeyExportDialog
               opened={saving}
               title={t('recovery.saveTitle')}
               explanation={t('recovery.saveText', { address })}

@@ -18,15 +18,15 @@ import { Hint } from '#ui/components/text.tsx';
 import { shortName } from '../certificate-text.ts';
 import { ImportDialog } from '../import-dialog.tsx';
 import { TrustButton } from '../trust-button.tsx';
-import { useMayChange } from '../use-may-change.ts';
+import { useCanChangeCertificate } from '../use-can-change-certificate.ts';
+import { PendingCasCard } from './pending-cas-card.tsx';
 import { PublicRootsCard, trustColumn } from './public-roots-card.tsx';
 import { HistoryCard } from './root-updates.tsx';
-import { UndecidedCard } from './undecided-card.tsx';
 
 export function TrustedPage() {
   const { t } = useTranslation();
   const can = useCan();
-  const mayChange = useMayChange()('authority');
+  const mayChange = useCanChangeCertificate()('authority');
   const [isImporting, setImporting] = useState(false);
   const privateCas = useQuery(trpc.authorities.private.queryOptions());
   const [purpose, setPurpose] = useState<RootPurpose>('smime');
@@ -43,7 +43,7 @@ export function TrustedPage() {
         }
       />
       <Stack gap="lg">
-        {can('authorities.undecided') && <UndecidedCard />}
+        {can('authorities.undecided') && <PendingCasCard />}
         <QueryResult query={privateCas}>
           {(rows) => (
             <DataTable<(typeof rows)[number]>

@@ -203,24 +203,27 @@ function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isRea
 /** Makes the gateway return mail to the provider. Not allowed until the preceding tests have passed. */
 export function ReturnStep({ number, server }: StepProps) {
   const { t } = useTranslation();
-  const { name, returns: isOn, whyNoReturn: blockedReason } = server;
+  const { name, returns: isEnabled, whyNoReturn: blockedReason } = server;
   const can = useCan();
-  const title = t(isOn ? 'cloud.return.off' : 'cloud.return.on');
+  const title = t(isEnabled ? 'cloud.return.off' : 'cloud.return.on');
   return (
-    <CloudStep number={number} title={t('cloud.return.title')} text={t('cloud.return.text')} done={isOn}>
-      {!isOn && blockedReason && <Notice tone="calm">{t(`cloud.return.${blockedReason}`)}</Notice>}
+    <CloudStep number={number} title={t('cloud.return.title')} text={t('cloud.return.text')} done={isEnabled}>
+      {!isEnabled && blockedReason && <Notice tone="calm">{t(`cloud.return.${blockedReason}`)}</Notice>}
       {can('cloud.switchReturn') && (
         <ReasonButton
           needsReason={false}
           button={
-            <Button variant={isOn ? 'default' : 'filled'} disabled={!isOn && blockedReason !== null}>
+            <Button
+              variant={isEnabled ? 'default' : 'filled'}
+              disabled={!isEnabled && blockedReason !== null}
+            >
               {title}
             </Button>
           }
           title={title}
-          explanation={t(isOn ? 'cloud.return.offText' : 'cloud.return.onText')}
-          dangerous={isOn}
-          onConfirm={(reason) => api.cloud.switchReturn.mutate({ name, on: !isOn, reason })}
+          explanation={t(isEnabled ? 'cloud.return.offText' : 'cloud.return.onText')}
+          dangerous={isEnabled}
+          onConfirm={(reason) => api.cloud.switchReturn.mutate({ name, on: !isEnabled, reason })}
           invalidates={CLOUD_QUERIES}
         />
       )}

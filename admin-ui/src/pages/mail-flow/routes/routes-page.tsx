@@ -35,7 +35,7 @@ function Routes({ state }: { state: SettingsState }) {
   const list = useRoutes(state);
   const namedRoutes: RecordList<Route> = {
     ...list,
-    texts: 'routes.named',
+    textPrefix: 'routes.named',
     fields: [
       { path: 'name', kind: 'text', required: true, syntax: 'routeName', isWide: true },
       ...list.fields.filter(({ path }) => path !== 'domain'),
@@ -88,7 +88,7 @@ function SmartHostCard({ routes }: { routes: RecordList<Route> }) {
   const row = routes.rows.find(isSmartHost);
   const list = {
     ...routes,
-    texts: 'routes.smartHost',
+    textPrefix: 'routes.smartHost',
     fields: routes.fields.filter(({ path }) => path !== 'domain'),
     blank: { domain: '*' },
     isOrdered: false,

@@ -33,7 +33,7 @@ export function PartnerTls({ state }: { state: SettingsState }) {
   const isDirect = ({ host }: Route): boolean => host === RECIPIENT_MX;
   const list: RecordList<Route> = {
     ...routes,
-    texts: 'routes.partner',
+    textPrefix: 'routes.partner',
     fields: FIELDS,
     blank: { host: RECIPIENT_MX, tls: 'verified' },
     isOrdered: false,

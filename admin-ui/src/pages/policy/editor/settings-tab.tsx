@@ -69,15 +69,15 @@ export function SettingsTab({ ruleSet, draft }: { ruleSet: RuleSet; draft: Draft
         <RuleSetSwitch
           topic="contentNotices"
           value={ruleSet.contentNotices ?? true}
-          onChange={(isOn) =>
-            onChange((current) => withOptional(current, 'contentNotices', isOn ? '' : false))
+          onChange={(isEnabled) =>
+            onChange((current) => withOptional(current, 'contentNotices', isEnabled ? '' : false))
           }
         />
         <RuleSetSwitch
           topic="stripAutomaticMessages"
           value={ruleSet.stripAutomaticMessages ?? false}
-          onChange={(isOn) =>
-            onChange((current) => withOptional(current, 'stripAutomaticMessages', isOn || ''))
+          onChange={(isEnabled) =>
+            onChange((current) => withOptional(current, 'stripAutomaticMessages', isEnabled || ''))
           }
         />
         <MeetingRequestsOption

@@ -6,7 +6,7 @@ import { Navigate, useMatch, useParams } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { trpc } from '#ui/api/query-client.ts';
-import type { LocatedName, UserRow } from '#ui/api/types.ts';
+import type { ResolvedName, UserRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink, DomainLink } from '#ui/components/address-link.tsx';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -40,7 +40,7 @@ export function AddressPage() {
   );
 }
 
-function AddressDetails({ name: address, domain, isOurs: isInternal }: LocatedName) {
+function AddressDetails({ name: address, domain, isOurs: isInternal }: ResolvedName) {
   const { t } = useTranslation();
   const can = useCan();
   const [task, setTask] = useState<UserTask | null>(null);
@@ -109,7 +109,7 @@ function AddressDetails({ name: address, domain, isOurs: isInternal }: LocatedNa
       {!isInternal && can('sms.numbers') && <PhoneNumbersTable address={address} />}
       {can('directory.person') && <DirectoryAttributes address={address} />}
       {isInternal && can('deputies.list') && <DelegatesTable address={address} />}
-      <ActivitySections of="person" id={address} />
+      <ActivitySections kind="person" id={address} />
       <UserDialog task={task} onClose={() => setTask(null)} />
     </>
   );

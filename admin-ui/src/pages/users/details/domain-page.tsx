@@ -6,7 +6,7 @@ import { getRouteApi } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { trpc } from '#ui/api/query-client.ts';
-import type { LocatedName } from '#ui/api/types.ts';
+import type { ResolvedName } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { formatDate } from '#ui/components/format.tsx';
@@ -31,7 +31,7 @@ export function DomainPage() {
   );
 }
 
-function DomainDetails({ domain, isOurs: isInternal }: LocatedName) {
+function DomainDetails({ domain, isOurs: isInternal }: ResolvedName) {
   const { t } = useTranslation();
   const can = useCan();
   return (
@@ -70,7 +70,7 @@ function DomainDetails({ domain, isOurs: isInternal }: LocatedName) {
         />
       )}
       {!isInternal && can('discovery.state') && <DiscoveredKeys domain={domain} />}
-      <ActivitySections of="domain" id={domain} />
+      <ActivitySections kind="domain" id={domain} />
     </>
   );
 }

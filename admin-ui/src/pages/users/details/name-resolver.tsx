@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { trpc } from '#ui/api/query-client.ts';
-import type { LocatedName } from '#ui/api/types.ts';
+import type { ResolvedName } from '#ui/api/types.ts';
 import { PageHeader } from '#ui/components/layout.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
@@ -12,7 +12,7 @@ import { LookUpButton } from '../look-up-button.tsx';
 interface NameResolverProps {
   readonly kind: 'address' | 'domain';
   readonly name: string;
-  children(resolved: LocatedName): ReactNode;
+  children(resolved: ResolvedName): ReactNode;
 }
 
 export function NameResolver({ kind, name, children }: NameResolverProps) {

@@ -87,17 +87,17 @@ export function KeysSection({ owner, title, emptyText, aside }: KeysProps) {
   );
 }
 
-export function ActivitySections({ of, id }: { of: 'person' | 'domain'; id: string }) {
+export function ActivitySections({ kind, id }: { kind: 'person' | 'domain'; id: string }) {
   const can = useCan();
   const { t } = useTranslation();
   return (
     <>
       {can('mails.list') && (
         <Surface title={t('person.messages')} flush>
-          <RecentMessages search={of === 'domain' ? `@${id}` : id} />
+          <RecentMessages search={kind === 'domain' ? `@${id}` : id} />
         </Surface>
       )}
-      {can('audit.history') && <HistoryTable subject={{ of, id }} title={t('person.history')} />}
+      {can('audit.history') && <HistoryTable subject={{ of: kind, id }} title={t('person.history')} />}
     </>
   );
 }

@@ -119,7 +119,7 @@ export function ImportResult({ result, keys, reason, onClose }: ImportResultProp
   );
 }
 
-const SEATED_OUTCOMES: readonly Row['seat'][] = ['added', 'restored', 'renamed', 'present'];
+const ENROLLED_OUTCOMES: readonly Row['seat'][] = ['added', 'restored', 'renamed', 'present'];
 const TECHNOLOGIES = {
   later: [],
   smime: ['smime'],
@@ -131,7 +131,7 @@ const TECHNOLOGIES = {
 function useKeyGeneration({ rows }: FileImport, keys: KeyChoice, reason: string) {
   const [state, setState] = useState({ done: 0, total: 0, errors: {} as KeyErrors });
   useEffect(() => {
-    const users = keys === 'later' ? [] : rows.filter(({ seat }) => SEATED_OUTCOMES.includes(seat));
+    const users = keys === 'later' ? [] : rows.filter(({ seat }) => ENROLLED_OUTCOMES.includes(seat));
     const errors: Record<number, unknown> = {};
     let isStopped = false;
     async function generate(): Promise<void> {

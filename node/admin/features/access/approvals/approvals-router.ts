@@ -6,12 +6,12 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
-  read,
+  mutationProcedure,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 
 const ID_CHARS_MAX = 36; // A UUID or a prefix of one.
@@ -21,7 +21,7 @@ const approvableActions = ({ access, caller }: AdminContext) =>
 
 export const toApprovalViewer = (ctx: AdminContext) => ({
   actor: ctx.caller?.actor ?? '',
-  acts: approvableActions(ctx),
+  permittedActions: approvableActions(ctx),
   canViewAll: ctx.caller?.procedures.has('audit.events') ?? false,
 });
 
@@ -34,40 +34,52 @@ async function requesterContext(ctx: AdminContext, requester: string): Promise<A
 }
 
 export const approvalsRouter = router({
-  list: read({ access: 'approver', scope: 'organisation', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.services.approvals.list(toApprovalViewer(ctx)),
-  ),
+  list: queryProcedure({
+    access: 'approver',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.approvals.list(toApprovalViewer(ctx))),
 
-  decide: change({
+  decide: mutationProcedure({
     access: 'approver',
     scope: 'organisation',
     discloses: 'nothing',
     dangerous: true,
-    tokens: false,
+    allowApiTokens: false,
   })
-    .input(z.strictObject({ id: line(ID_CHARS_MAX), decision: z.enum(['approve', 'decline']), reason }))
+    .input(
+      z.strictObject({
+        id: singleLineString(ID_CHARS_MAX),
+        decision: z.enum(['approve', 'decline']),
+        reason,
+      }),
+    )
     .mutation(({ ctx, input: { id, decision, reason } }) => {
       return ctx.services.approvals.decide(
-        { id, decision, acts: approvableActions(ctx) },
+        { id, decision, permittedActions: approvableActions(ctx) },
         actorFromContext(ctx, reason),
       );
     }),
 
-  policy: read({ access: 'approver', scope: 'organisation', past: true, discloses: 'nothing' }).query(
-    async ({ ctx }) => ({
-      ...(await ctx.services.approvals.policy()),
-      ownActs: ctx.caller?.organisation
-        ? []
-        : APPROVABLE_ACTIONS.filter((action) => approvableActions(ctx).includes(action)),
-    }),
-  ),
+  policy: queryProcedure({
+    access: 'approver',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(async ({ ctx }) => ({
+    ...(await ctx.services.approvals.policy()),
+    ownActs: ctx.caller?.organisation
+      ? []
+      : APPROVABLE_ACTIONS.filter((action) => approvableActions(ctx).includes(action)),
+  })),
 
-  setPolicy: change({
+  setPolicy: mutationProcedure({
     access: 'approver',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    tokens: false,
+    allowApiTokens: false,
   })
     .input(
       z.strictObject({ acts: z.array(z.enum(APPROVABLE_ACTIONS)).max(APPROVABLE_ACTIONS.length), reason }),
@@ -85,7 +97,12 @@ export const approvalsRouter = router({
     }),
 
   /** Content protection: any access to messages and passwords needs approval, recent authentication and a named token scope. */
-  setProtection: change({ access: 'administrator', scope: 'gateway', discloses: 'nothing', dangerous: true })
+  setProtection: mutationProcedure({
+    access: 'administrator',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true,
+  })
     .input(z.strictObject({ enabled: z.boolean(), reason }))
     .mutation(forwardTo((services) => services.approvals.setProtection)),
 
@@ -93,8 +110,13 @@ export const approvalsRouter = router({
    * Replays the call stored with the caller's approved request, including its checks. With `asApprover`,
    * the caller is the one who approved it, and the call is made in the requester's name and with the requester's rights.
    */
-  carryOut: change({ access: 'approver', scope: 'organisation', discloses: 'nothing', tokens: false })
-    .input(z.strictObject({ id: line(ID_CHARS_MAX), asApprover: z.boolean().default(false) }))
+  carryOut: mutationProcedure({
+    access: 'approver',
+    scope: 'organisation',
+    discloses: 'nothing',
+    allowApiTokens: false,
+  })
+    .input(z.strictObject({ id: singleLineString(ID_CHARS_MAX), asApprover: z.boolean().default(false) }))
     .mutation(async ({ ctx, input }): Promise<{ procedure: string; note: string }> => {
       const call = await ctx.services.guard.getApprovedCall(
         input.id,

@@ -67,7 +67,7 @@ export interface ApprovalPolicyState {
 export interface Viewer {
   readonly actor: string;
   /** The kinds of action that the viewer may perform, and therefore approve. */
-  readonly acts: readonly ApprovableAction[];
+  readonly permittedActions: readonly ApprovableAction[];
   /** If false, the viewer sees only requests that they made or could approve. */
   readonly canViewAll: boolean;
   /** Limits the viewer to this organisation's requests. */
@@ -92,14 +92,14 @@ export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
     );
   };
   /** Relaxing the policy needs approval itself, except from the local command line, which has access to every key anyway. */
-  async function replacePolicy(policy: ApprovalPolicy, by: Actor): Promise<void> {
+  async function replacePolicy(policy: ApprovalPolicy, actor: Actor): Promise<void> {
     const counts = countApprovers();
     const required = requiredActions(policy);
     const added = required.filter((act) => !approvals.isRequiredFor(act));
     const approverCount = Math.min(...added.map((act) => counts[act] ?? 0));
-    const command = { type: 'DemandConsent' as const, acts: policy, approverCount, at: by.atMs };
+    const command = { type: 'SetApprovalPolicy' as const, acts: policy, approverCount, at: actor.atMs };
     const savePolicy = async (): Promise<void> => {
-      await perform(deps, approvalPolicyDecider, APPROVAL_POLICY_STREAM, command, by);
+      await perform(deps, approvalPolicyDecider, APPROVAL_POLICY_STREAM, command, actor);
     };
     const relaxed = approvals.demandedFor.filter((act) => !required.includes(act));
     const disablesProtection = approvals.protectsContent && !policy.includes('all');
@@ -108,10 +108,10 @@ export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
       ...(disablesProtection && { protection: 'off' }),
       acts: (disablesProtection ? approvals.demandedFor : relaxed).join(', '), // The approver must be allowed all of them.
     };
-    const action = { act: 'end-consent', about, boundInput: { acts: policy } } as const;
-    if (by.actor !== 'cli') return withApproval(deps, action, by, savePolicy);
+    const action = { kind: 'end-consent', about, boundInput: { acts: policy } } as const;
+    if (actor.actor !== 'cli') return withApproval(deps, action, actor, savePolicy);
     return disablesProtection || relaxed.some(isAccessAction)
-      ? withoutApproval(deps, action, by, savePolicy)
+      ? withoutApproval(deps, action, actor, savePolicy)
       : savePolicy();
   }
   return {
@@ -122,7 +122,7 @@ export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
         (viewer.organisation ?? organisation) === organisation &&
         (viewer.canViewAll ||
           [details.by, accountableActor(details.by)].includes(viewer.actor) ||
-          canApprove(details, viewer.acts));
+          canApprove(details, viewer.permittedActions));
       const open = approvals.listOpen(nowMs).filter(isVisible);
       const closed = [...approvals.all()]
         .filter((item) => !isOpen(item, nowMs) && isVisible(item))
@@ -132,7 +132,7 @@ export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
         const isOperator = viewer.actor.startsWith('operator/');
         return {
           ...toApprovalRow(approval, nowMs),
-          mayApprove: isOperator && !isOwn && canApprove(approval.details, viewer.acts),
+          mayApprove: isOperator && !isOwn && canApprove(approval.details, viewer.permittedActions),
           isOwn,
         };
       });
@@ -141,41 +141,41 @@ export function createApprovalsService(deps: ServiceDeps, access: AccessRules) {
       {
         id,
         decision,
-        acts,
+        permittedActions,
         organisation,
-      }: { id: string; decision: 'approve' | 'decline' } & Pick<Viewer, 'acts' | 'organisation'>,
-      by: Actor,
+      }: { id: string; decision: 'approve' | 'decline' } & Pick<Viewer, 'permittedActions' | 'organisation'>,
+      actor: Actor,
     ) {
       const candidates = approvals
-        .listOpen(by.atMs)
+        .listOpen(actor.atMs)
         .filter((item) => (organisation ?? item.organisation) === item.organisation)
         .map(({ details }) => ({ id: details.approvalId, recipients: [] }));
       const resolved = resolveShortId(id, candidates, 'approvals.noPendingRequest');
       const type = decision === 'approve' ? ('Approve' as const) : ('Decline' as const);
-      const command = { type, by: by.actor, acts, at: by.atMs };
-      await perform(deps, approvalDecider, approvalStream(resolved.id), command, by);
+      const command = { type, by: actor.actor, permittedActions, at: actor.atMs };
+      await perform(deps, approvalDecider, approvalStream(resolved.id), command, actor);
     },
     async policy(): Promise<ApprovalPolicyState> {
       const { demandedFor, protectsContent } = approvals;
       return { demandedFor, protectsContent, acts: APPROVABLE_ACTIONS, persons: countApprovers() };
     },
     /** On the local command line, an empty list also turns content protection off. A script that sets its usual list must not. */
-    async setPolicy({ acts }: { acts: readonly ConfigurableAction[] }, by: Actor) {
+    async setPolicy({ acts }: { acts: readonly ConfigurableAction[] }, actor: Actor) {
       await awaitReadModels(deps); // Include changes that another gateway has just recorded.
       if (approvals.protectsContent) {
         if (APPROVABLE_ACTIONS.every((act) => acts.includes(act))) return;
-        if (by.actor !== 'cli' || acts.length > 0)
+        if (actor.actor !== 'cli' || acts.length > 0)
           throw new AdminRefusal('not-allowed', 'approvals.coveredByProtection');
       }
-      await replacePolicy(acts, by);
+      await replacePolicy(acts, actor);
     },
     /** Turning it off restores the actions that were chosen before. */
-    async setProtection({ enabled }: { enabled: boolean }, by: Actor) {
+    async setProtection({ enabled }: { enabled: boolean }, actor: Actor) {
       await awaitReadModels(deps);
       if (enabled && !approvals.protectsContent && (countApprovers()['change-operators'] ?? 0) < 2)
         throw new AdminRefusal('not-allowed', 'approvals.needsTwoAdministrators');
       const selectedActions = approvals.policy.filter((act) => act !== 'all');
-      await replacePolicy(enabled ? [...selectedActions, 'all'] : selectedActions, by);
+      await replacePolicy(enabled ? [...selectedActions, 'all'] : selectedActions, actor);
     },
   };
 }

@@ -1,4 +1,4 @@
-/** Guards the procedures that declare `exposes` or `weakens`, and raises the alert that follows such a call. */
+/** Guards the procedures that declare `sensitiveAction` or `weakensSecurity`, and raises the alert that follows such a call. */
 import { createHash } from 'node:crypto';
 import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
 import { type ApprovableAction, isAccessAction } from '#domain/admin/approvals/approval-policy.ts';
@@ -10,7 +10,7 @@ import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { CHANGE_CHARS_MAX } from '#node/admin/server/api/change-text.ts';
-import { exposedAction } from '#node/admin/server/api/procedure-meta.ts';
+import { guardedAction } from '#node/admin/server/api/procedure-meta.ts';
 import { awaitReadModels, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import type { KnownApproval } from '#projections/approvals.ts';
@@ -41,22 +41,22 @@ export function createGuardService(deps: ServiceDeps) {
   return {
     protectsContent: (): boolean => approvals.protectsContent,
     /** Uses the read models only, so that unguarded calls work while the event log is down. */
-    isGuarded: (act: ApprovableAction): boolean =>
-      approvals.protectsContent || (isAccessAction(act) && approvals.isRequiredFor(act)),
+    isGuarded: (action: ApprovableAction): boolean =>
+      approvals.protectsContent || (isAccessAction(action) && approvals.isRequiredFor(action)),
     /** Runs the call with the approval of exactly this call, or records a request and rejects with `needs-consent`. */
-    async withApproval<T>(action: GuardedAction, by: Actor, run: () => Promise<T>): Promise<T> {
+    async withApproval<T>(action: GuardedAction, actor: Actor, run: () => Promise<T>): Promise<T> {
       // This is how a locked-out administrator regains access. The local command line can lift every requirement anyway.
-      if (by.actor === 'cli' && action.act === 'change-operators')
-        return withoutApproval(deps, action, by, run);
+      if (actor.actor === 'cli' && action.kind === 'change-operators')
+        return withoutApproval(deps, action, actor, run);
       if ((action.about.change ?? '').length > CHANGE_CHARS_MAX)
         throw new AdminRefusal('not-allowed', 'approvals.tooLargeToReview');
       const inputDigest = await keyedDigest(action.boundInput);
-      return withApproval(deps, { ...action, boundInput: inputDigest }, by, run);
+      return withApproval(deps, { ...action, boundInput: inputDigest }, actor, run);
     },
-    withoutApproval: <T>(action: GuardedAction, by: Actor, run: () => Promise<T>): Promise<T> =>
-      withoutApproval(deps, action, by, run),
-    async notify(changes: readonly AccessChange[], by: Actor): Promise<void> {
-      for (const change of changes) await notifyUser(deps, change, by);
+    withoutApproval: <T>(action: GuardedAction, actor: Actor, run: () => Promise<T>): Promise<T> =>
+      withoutApproval(deps, action, actor, run),
+    async notify(changes: readonly AccessChange[], actor: Actor): Promise<void> {
+      for (const change of changes) await notifyUser(deps, change, actor);
     },
     /** The call that `actor` has requested, or with `asApprover` has approved, and that may now be made. */
     async getApprovedCall(id: string, actor: string, asApprover = false): Promise<ApprovedCall> {
@@ -98,7 +98,7 @@ export function createAccessAlertSource(
   { models: { approvals } }: ServiceDeps,
   access: AccessRules,
 ): AlertSource {
-  const exposingActions = new Set<string | undefined>(access.procedures.map(exposedAction));
+  const exposingActions = new Set<string | undefined>(access.procedures.map(guardedAction));
   function isReported({ details: { act, about }, decision }: KnownApproval): boolean {
     if (act === 'end-consent') return (about.acts ?? '').split(', ').some(isAccessAction);
     if (!decision) return true;

@@ -12,21 +12,21 @@ type UserNotice = Pick<NoticeRequest, 'to' | 'kind' | 'language' | 'content'>;
 export function emailUser(
   { settings: { node, hostname }, layout, systemQueue, models, nowMs }: ServiceDeps,
   notice: UserNotice,
-  by: Actor,
+  actor: Actor,
 ): Promise<void> {
   const ports = { layout, systemQueue, hostname, models, nowMs };
   return sendNotice(
     { ...ports, write: createSystemMailWriter(ports) },
-    { id: `operator ${by.requestId} ${notice.to}`, spoolId: `${node}.0.access`, ...notice },
+    { id: `operator ${actor.requestId} ${notice.to}`, spoolId: `${node}.0.access`, ...notice },
   );
 }
 
 /** The change has been made by now, so a failure is only logged. */
-export async function notifyUser(deps: ServiceDeps, change: AccessChange, by: Actor): Promise<void> {
+export async function notifyUser(deps: ServiceDeps, change: AccessChange, actor: Actor): Promise<void> {
   const language = getAddressLanguage(deps.models, change.to);
   const content = accessNotice(language, change);
-  await emailUser(deps, { to: change.to, kind: 'accessChanged', language, content }, by).catch(
+  await emailUser(deps, { to: change.to, kind: 'accessChanged', language, content }, actor).catch(
     (error: Error) =>
-      deps.log.error({ requestId: by.requestId, error: error.message }, 'cannot notify the affected user'),
+      deps.log.error({ requestId: actor.requestId, error: error.message }, 'cannot notify the affected user'),
   );
 }

@@ -36,7 +36,7 @@ const SCANNED_EVENTS_MAX = 1000;
 const INCIDENTAL_STREAM = /^(?:operator-session|disclosure)\//;
 
 export interface GuardedAction {
-  readonly act: GuardedActionKind;
+  readonly kind: GuardedActionKind;
   /** Shown to the approver; each key has a label in `approvals.about`. Stored in the event log, so it must hold no secrets. */
   readonly about: Readonly<Record<string, string>>;
   /** Any other input that determines the action. Only its digest is recorded. */
@@ -50,27 +50,27 @@ export interface GuardedAction {
 export async function withApproval<T>(
   deps: ServiceDeps,
   action: GuardedAction,
-  by: Actor,
+  actor: Actor,
   run: () => Promise<T>,
 ): Promise<T> {
-  const approvalId = await requestApproval(deps, action, by);
+  const approvalId = await requestApproval(deps, action, actor);
   if (approvalId === null) return run();
-  const command = { type: 'UseApproval', by: by.actor, digest: actionDigest(action) } as const;
-  await perform(deps, approvalDecider, approvalStream(approvalId), command, metaForStep(by, 'approval'));
-  return undoUseIfRejected(deps, approvalId, by, run);
+  const command = { type: 'UseApproval', by: actor.actor, digest: actionDigest(action) } as const;
+  await perform(deps, approvalDecider, approvalStream(approvalId), command, metaForStep(actor, 'approval'));
+  return undoUseIfRejected(deps, approvalId, actor, run);
 }
 
 /** Runs an action that cannot wait for approval. It is recorded first, so that a crash cannot suppress its alert. */
 export async function withoutApproval<T>(
   deps: ServiceDeps,
-  { act, about }: GuardedAction,
-  by: Actor,
+  { kind, about }: GuardedAction,
+  actor: Actor,
   run: () => Promise<T>,
 ): Promise<T> {
   const approvalId = randomUUID();
-  const command = { type: 'WaiveApproval', approvalId, act, about, by: by.actor } as const;
-  await perform(deps, approvalDecider, approvalStream(approvalId), command, metaForStep(by, 'waiver'));
-  return undoUseIfRejected(deps, approvalId, by, run);
+  const command = { type: 'WaiveApproval', approvalId, act: kind, about, by: actor.actor } as const;
+  await perform(deps, approvalDecider, approvalStream(approvalId), command, metaForStep(actor, 'waiver'));
+  return undoUseIfRejected(deps, approvalId, actor, run);
 }
 
 /**
@@ -80,28 +80,36 @@ export async function withoutApproval<T>(
 export async function requestApproval(
   deps: ServiceDeps,
   action: GuardedAction,
-  by: Actor,
+  actor: Actor,
 ): Promise<string | null> {
   await awaitReadModels(deps).catch(throwRefusal);
   const { approvals } = deps.models;
-  const { act, call, describeChange } = action;
-  if (!approvals.isRequiredFor(act)) return null;
-  if (by.actor.startsWith('token/') && accountableActor(by.actor) === 'cli')
+  const { kind, call, describeChange } = action;
+  if (!approvals.isRequiredFor(kind)) return null;
+  if (actor.actor.startsWith('token/') && accountableActor(actor.actor) === 'cli')
     throw new AdminRefusal('not-allowed', 'approvals.needsOperatorToken');
-  if (!accountableActor(by.actor).startsWith('operator/')) {
+  if (!accountableActor(actor.actor).startsWith('operator/')) {
     throw new AdminRefusal('needs-consent', 'approvals.identifyYourself');
   }
   const digest = actionDigest(action);
   const ownRequests = approvals
-    .listOpen(by.atMs)
-    .filter(({ details }) => details.by === by.actor && details.digest === digest);
+    .listOpen(actor.atMs)
+    .filter(({ details }) => details.by === actor.actor && details.digest === digest);
   const approved = ownRequests.find(({ status }) => status === 'approved');
   if (approved) return approved.details.approvalId;
   const approvalId = ownRequests[0]?.details.approvalId ?? randomUUID();
   if (ownRequests.length === 0) {
     const about = { ...action.about, ...(describeChange && { change: describeChange() }) };
-    const command = { type: 'AskApproval', approvalId, act, about, digest, call, by: by.actor } as const;
-    await perform(deps, approvalDecider, approvalStream(approvalId), command, metaForStep(by, 'ask'));
+    const command = {
+      type: 'RequestApproval',
+      approvalId,
+      act: kind,
+      about,
+      digest,
+      call,
+      by: actor.actor,
+    } as const;
+    await perform(deps, approvalDecider, approvalStream(approvalId), command, metaForStep(actor, 'ask'));
   }
   const shortId = approvalId.slice(0, 8);
   throw new AdminRefusal('needs-consent', call ? 'approvals.requestedApplicable' : 'approvals.requested', {
@@ -111,7 +119,7 @@ export async function requestApproval(
 
 /** The digest is stored with the request, so the keys of the hashed object must not change. */
 function actionDigest(action: GuardedAction): string {
-  const json = canonicalJson({ act: action.act, about: action.about, exactly: action.boundInput });
+  const json = canonicalJson({ act: action.kind, about: action.about, exactly: action.boundInput });
   return createHash('sha256').update(json).digest('hex');
 }
 
@@ -130,24 +138,24 @@ interface ApproverCredentials {
  */
 export async function requireInlineApproval(
   ctx: AdminContext,
-  act: ConfigurableAction,
+  action: ConfigurableAction,
   {
     second: approverCredentials,
     reason,
   }: { readonly second?: ApproverCredentials | undefined; readonly reason: string },
 ): Promise<string> {
   const { demandedFor } = await ctx.services.approvals.policy();
-  if (!demandedFor.includes(act) || ctx.caller?.actor === 'cli') return reason;
+  if (!demandedFor.includes(action) || ctx.caller?.actor === 'cli') return reason;
   const requester = accountableActor(ctx.caller?.actor ?? '');
   if (!requester.startsWith('operator/')) {
     throw new AdminRefusal('not-allowed', 'approvals.needsOperatorToken');
   }
   if (!approverCredentials) throw new AdminRefusal('needs-consent', 'approvals.secondOperatorNeeded');
   const approver = await ctx.signIn.authenticateApprover(approverCredentials, ctx.address);
-  if (!approver || approver.mustChange || approver.mustSetUpFactor) {
+  if (!approver || approver.mustChangePassword || approver.mustSetUpFactor) {
     throw new AdminRefusal('not-allowed', 'approvals.secondOperatorWrong');
   }
-  if (approver.actor === requester || !ctx.access.approvableActions(approver.procedures).includes(act)) {
+  if (approver.actor === requester || !ctx.access.approvableActions(approver.procedures).includes(action)) {
     throw new AdminRefusal('not-allowed', 'approvals.approverUnsuitable');
   }
   return `${reason} (agreed by ${approver.actor})`;
@@ -160,7 +168,7 @@ function isRejection(error: unknown): boolean {
   return cause instanceof TRPCError && ['FORBIDDEN', 'NOT_FOUND'].includes(cause.code);
 }
 
-async function undoApprovalUse(deps: ServiceDeps, approvalId: string, by: Actor): Promise<void> {
+async function undoApprovalUse(deps: ServiceDeps, approvalId: string, actor: Actor): Promise<void> {
   const { ledger } = deps;
   // Recording the undo must not raise the log format, which would prevent a downgrade.
   if ((await loadState(ledger, logFormatDecider, LOG_FORMAT_STREAM)) < UNDO_FORMAT) return;
@@ -169,9 +177,15 @@ async function undoApprovalUse(deps: ServiceDeps, approvalId: string, by: Actor)
   const laterEvents = await ledger.read(useEvent.position + 1n, SCANNED_EVENTS_MAX);
   const mayBePartlyDone =
     laterEvents.length === SCANNED_EVENTS_MAX ||
-    laterEvents.some((event) => event.actor === by.actor && !INCIDENTAL_STREAM.test(event.stream));
+    laterEvents.some((event) => event.actor === actor.actor && !INCIDENTAL_STREAM.test(event.stream));
   if (mayBePartlyDone) return;
-  await perform(deps, approvalDecider, stream, { type: 'UndoUse', by: by.actor }, metaForStep(by, 'undo'));
+  await perform(
+    deps,
+    approvalDecider,
+    stream,
+    { type: 'UndoUse', by: actor.actor },
+    metaForStep(actor, 'undo'),
+  );
 }
 
 /**
@@ -181,14 +195,14 @@ async function undoApprovalUse(deps: ServiceDeps, approvalId: string, by: Actor)
 async function undoUseIfRejected<T>(
   deps: ServiceDeps,
   approvalId: string,
-  by: Actor,
+  actor: Actor,
   run: () => Promise<T>,
 ): Promise<T> {
   try {
     return await run();
   } catch (error) {
     if (isRejection(error))
-      await undoApprovalUse(deps, approvalId, by).catch(({ message }: Error) =>
+      await undoApprovalUse(deps, approvalId, actor).catch(({ message }: Error) =>
         deps.log.warn({ approvalId, error: message }, 'the approval of a rejected action stays used'),
       );
     throw error;

@@ -36,7 +36,7 @@ export interface Credentials {
 
 export interface Authenticated {
   /** Authentication succeeded. */
-  readonly kind: 'proven';
+  readonly kind: 'authenticated';
   readonly account: Account;
   readonly method: OperatorSignInMethod;
 }
@@ -83,7 +83,7 @@ export class Authenticator {
   ): Promise<AuthenticationResult> {
     if (credentials.password === undefined) return this.#passkeyOnlySignIn(credentials, address);
     const firstFactor = await this.verifyPassword(credentials.name ?? '', credentials.password, address);
-    return firstFactor.kind === 'proven'
+    return firstFactor.kind === 'authenticated'
       ? this.verifySecondFactor(firstFactor, credentials, address, purpose)
       : firstFactor;
   }
@@ -102,9 +102,9 @@ export class Authenticator {
     const isCorrect = await passwordMatches(password, account?.passwordHash ?? NO_PASSWORD_HASH);
     if (!account || !isCorrect) return this.#fail('wrong', address);
     this.#passwordLockout.recordSuccess(lockoutKey, address);
-    if (isBreakGlass) return { kind: 'proven', account, method: 'break-glass' };
+    if (isBreakGlass) return { kind: 'authenticated', account, method: 'break-glass' };
     if (models.signIn.getSubject(name) !== null) return { kind: 'use-provider' };
-    return { kind: 'proven', account, method: 'password' };
+    return { kind: 'authenticated', account, method: 'password' };
   }
 
   async verifySecondFactor(
@@ -167,7 +167,7 @@ export class Authenticator {
       return this.#fail('wrong', address);
     }
     if (signIn.getSubject(account.id) !== null) return { kind: 'use-provider' };
-    return { kind: 'proven', account, method: 'passkey' };
+    return { kind: 'authenticated', account, method: 'passkey' };
   }
 
   /**
@@ -257,8 +257,14 @@ export class Authenticator {
   }
 
   async #markUsed(operator: string, command: CredentialsCommand): Promise<boolean> {
-    const by = selfActor(operator, command.at);
-    const result = await tryExecute(this.#deps, credentialsDecider, credentialsStream(operator), command, by);
+    const actor = selfActor(operator, command.at);
+    const result = await tryExecute(
+      this.#deps,
+      credentialsDecider,
+      credentialsStream(operator),
+      command,
+      actor,
+    );
     return result.kind === 'done';
   }
 

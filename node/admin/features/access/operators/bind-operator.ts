@@ -38,7 +38,7 @@ export async function bindIdentity(
   deps: SignInDeps,
   id: string,
   identity: Identity | null,
-  by: Actor,
+  actor: Actor,
 ): Promise<void> {
   const linkedId = identity && findLinkedOperator(deps, identity);
   if (linkedId !== null && linkedId !== id) {
@@ -48,8 +48,8 @@ export async function bindIdentity(
     deps,
     credentialsDecider,
     credentialsStream(id),
-    { type: 'Bind', identity, at: by.atMs },
-    by,
+    { type: 'Bind', identity, at: actor.atMs },
+    actor,
   );
 }
 

@@ -15,15 +15,15 @@ import { executeOrThrow, tryExecute } from './sign-in-deps.ts';
 
 const BREAK_GLASS_ID = 'break-glass';
 
-export async function createBreakGlassAccount(deps: SessionDeps, operators: OperatorsService, by: Actor) {
+export async function createBreakGlassAccount(deps: SessionDeps, operators: OperatorsService, actor: Actor) {
   const existing = await operators.findAccount(BREAK_GLASS_ID);
   if (existing !== null && deps.models.signIn.settings.breakGlass !== BREAK_GLASS_ID && existing.enabled) {
     throw new AdminRefusal('already-known', 'operators.breakGlassNameTaken', { operator: BREAK_GLASS_ID });
   }
   // A request ID can be used only once, for one stream.
-  const stepActor = (name: string): Actor => ({ ...by, requestId: `${by.requestId}/${name}` });
+  const stepActor = (name: string): Actor => ({ ...actor, requestId: `${actor.requestId}/${name}` });
   // Record this first, so that the account never works without raising an alert.
-  const command = { type: 'ChooseBreakGlass', operator: BREAK_GLASS_ID, at: by.atMs } as const;
+  const command = { type: 'SetBreakGlassAccount', operator: BREAK_GLASS_ID, at: actor.atMs } as const;
   await executeOrThrow(deps, signInDecider, SIGN_IN_STREAM, command, stepActor('choose'));
   const password = generateReadablePassword();
   const account = { id: BREAK_GLASS_ID, passwordHash: await hashPassword(password), mustChange: false };
@@ -32,7 +32,7 @@ export async function createBreakGlassAccount(deps: SessionDeps, operators: Oper
   else {
     // Otherwise a previous owner of this name could sign in as administrator by passkey or identity provider, without
     // an alert.
-    const removeFactors = { type: 'RemoveFactor', factor: 'all', keeps: null, at: by.atMs } as const;
+    const removeFactors = { type: 'RemoveFactor', factor: 'all', keeps: null, at: actor.atMs } as const;
     await tryExecute(
       deps,
       credentialsDecider,
@@ -60,14 +60,18 @@ export function listBreakGlassUses(deps: SessionDeps): SessionRow[] {
 export async function acknowledgeBreakGlassUses(
   deps: SessionDeps,
   sessionIds: readonly string[] | undefined,
-  by: Actor,
+  actor: Actor,
 ) {
-  if (by.actor === `operator/${deps.models.signIn.settings.breakGlass}`) {
+  if (actor.actor === `operator/${deps.models.signIn.settings.breakGlass}`) {
     throw new AdminRefusal('not-allowed', 'operators.acknowledgeByOther');
   }
   const uses = listBreakGlassUses(deps).filter(({ id }) => sessionIds?.includes(id) ?? true);
-  const command = { type: 'AcknowledgeBreakGlass', sessions: uses.map(({ id }) => id), at: by.atMs } as const;
-  await executeOrThrow(deps, signInDecider, SIGN_IN_STREAM, command, by);
+  const command = {
+    type: 'AcknowledgeBreakGlass',
+    sessions: uses.map(({ id }) => id),
+    at: actor.atMs,
+  } as const;
+  await executeOrThrow(deps, signInDecider, SIGN_IN_STREAM, command, actor);
   return uses;
 }
 

@@ -1,6 +1,6 @@
 /**
  * The two steps of signing in through the identity provider. Between them the browser holds a sealed ticket, so the
- * provider's response is useless in another browser and any gateway can accept it. `page` is the origin of the admin
+ * provider's response is useless in another browser and any gateway can accept it. `origin` is that of the admin
  * UI.
  */
 import { randomUUID } from 'node:crypto';
@@ -65,15 +65,15 @@ export function createOidcSignIn(deps: SessionDeps, operators: OperatorsService)
   };
   return {
     /** `confirmedSessionId` is the session to re-authenticate, or null for a new sign-in. */
-    async begin(page: string, confirmedSessionId: string | null): Promise<BeginResult> {
+    async begin(origin: string, confirmedSessionId: string | null): Promise<BeginResult> {
       const { provider } = deps.models.signIn.settings;
-      if (!provider?.pages.includes(page)) return { kind: 'other-page' };
+      if (!provider?.pages.includes(origin)) return { kind: 'other-page' };
       try {
         const configuration = await getConfiguration(provider);
         const { url, checks } = await createAuthorizationRequest(
           configuration,
           provider,
-          page,
+          origin,
           confirmedSessionId !== null,
         );
         const ticket = await sealTicket(deps, 'provider', {

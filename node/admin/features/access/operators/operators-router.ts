@@ -2,18 +2,18 @@
 
 import { z } from 'zod';
 import { ROLES } from '#domain/admin/operators/role.ts';
-import { exposure } from '#node/admin/server/api/exposure.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
   organisationName,
-  read,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { generateReadablePassword, hashPassword } from './password.ts';
 import { revokeOperatorTokens } from './revoke-tokens.ts';
@@ -21,26 +21,29 @@ import { revokeOperatorTokens } from './revoke-tokens.ts';
 const id = nameInput('punctuation', 64);
 const roles = z.array(z.enum(ROLES)).max(ROLES.length);
 const CUSTOM_ROLES_MAX = 20; // More than the number of permission areas.
-const customRoleNames = z.array(line(40)).max(CUSTOM_ROLES_MAX).optional();
+const customRoleNames = z.array(singleLineString(40)).max(CUSTOM_ROLES_MAX).optional();
 
 export const operatorsRouter = router({
-  list: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.operators.list(),
-  ),
+  list: queryProcedure({
+    access: 'operators',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.operators.list()),
 
   /** Generates the initial password, which is shown once. */
-  create: change({
+  create: mutationProcedure({
     access: 'operators',
     scope: 'gateway',
     discloses: { recordedAs: 'OperatorAdded' },
     dangerous: true,
-    exposes: 'change-operators',
-    costly: true,
+    sensitiveAction: 'change-operators',
+    expensive: true,
   })
     .input(
       z.strictObject({
         id,
-        name: line(200),
+        name: singleLineString(200),
         roles,
         ownRoles: customRoleNames,
         organisation: organisationName.optional(),
@@ -58,33 +61,33 @@ export const operatorsRouter = router({
     }),
 
   /** A null organisation gives access to all organisations and to the gateway itself. */
-  setScope: change({
+  setScope: mutationProcedure({
     access: 'operators',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    exposes: 'change-operators',
+    sensitiveAction: 'change-operators',
   })
     .input(z.strictObject({ id, organisation: organisationName.nullable(), reason }))
     .mutation(forwardTo((services) => services.operators.setScope)),
 
-  setRoles: change({
+  setRoles: mutationProcedure({
     access: 'operators',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    exposes: 'change-operators',
+    sensitiveAction: 'change-operators',
   })
     .input(z.strictObject({ id, roles, ownRoles: customRoleNames, reason }))
     .mutation(forwardTo((services) => services.operators.setRoles)),
 
   /** Also revokes the operator's API tokens. */
-  resetPassword: change({
+  resetPassword: mutationProcedure({
     access: 'operators',
     scope: 'gateway',
     discloses: { recordedAs: 'OperatorPasswordChanged' },
     dangerous: true,
-    exposes: 'change-operators',
+    sensitiveAction: 'change-operators',
   })
     .input(z.strictObject({ id, reason }))
     .mutation(async ({ ctx, input }) => {
@@ -97,12 +100,14 @@ export const operatorsRouter = router({
       return { password, revokedTokens: await revokeOperatorTokens(ctx, input.id, input.reason) };
     }),
 
-  setEnabled: change({
+  setEnabled: mutationProcedure({
     access: 'operators',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    exposes: exposure<{ enabled: boolean }>('change-operators', { when: ({ enabled }) => enabled }),
+    sensitiveAction: defineExposure<{ enabled: boolean }>('change-operators', {
+      when: ({ enabled }) => enabled,
+    }),
   })
     .input(z.strictObject({ id, enabled: z.boolean(), reason }))
     .mutation(forwardTo((services) => services.operators.setEnabled)),

@@ -86,38 +86,41 @@ export function createOperatorsService(deps: ServiceDeps) {
       const { passwordHash, passwordChangedAtMs } = operator;
       return { ...toOperatorRow(operator), passwordHash, passwordChangedAtMs };
     },
-    async create({ id, ...fields }: NewOperator, by: Actor) {
+    async create({ id, ...fields }: NewOperator, actor: Actor) {
       requireKnownRoles(fields.ownRoles);
       if (fields.organisation !== undefined) requireKnownOrganisation(deps.models, fields.organisation);
       const command = { type: 'AddOperator', operatorId: id, ...fields } as const;
-      await perform(deps, operatorDecider, operatorStream(id), command, by);
+      await perform(deps, operatorDecider, operatorStream(id), command, actor);
     },
-    async setScope({ id, organisation }: { id: string; organisation: string | null }, by: Actor) {
+    async setScope({ id, organisation }: { id: string; organisation: string | null }, actor: Actor) {
       const command = {
-        type: 'ChooseScope',
+        type: 'SetScope',
         organisation: organisation === null ? null : requireKnownOrganisation(deps.models, organisation),
         otherAdministrators: countOtherAdministrators(id),
       } as const;
-      await perform(deps, operatorDecider, operatorStream(id), command, by);
+      await perform(deps, operatorDecider, operatorStream(id), command, actor);
     },
     /** If `ownRoles` is omitted, the custom roles are unchanged. */
-    async setRoles({ id, ...assignedRoles }: Pick<NewOperator, 'id' | 'roles' | 'ownRoles'>, by: Actor) {
+    async setRoles({ id, ...assignedRoles }: Pick<NewOperator, 'id' | 'roles' | 'ownRoles'>, actor: Actor) {
       requireKnownRoles(assignedRoles.ownRoles);
       const command = {
         type: 'ChangeRoles',
         ...assignedRoles,
         otherAdministrators: countOtherAdministrators(id),
       } as const;
-      await perform(deps, operatorDecider, operatorStream(id), command, by);
+      await perform(deps, operatorDecider, operatorStream(id), command, actor);
     },
-    async setPassword({ id, ...fields }: Pick<NewOperator, 'id' | 'passwordHash' | 'mustChange'>, by: Actor) {
-      await perform(deps, operatorDecider, operatorStream(id), { type: 'ChangePassword', ...fields }, by);
+    async setPassword(
+      { id, ...fields }: Pick<NewOperator, 'id' | 'passwordHash' | 'mustChange'>,
+      actor: Actor,
+    ) {
+      await perform(deps, operatorDecider, operatorStream(id), { type: 'ChangePassword', ...fields }, actor);
     },
-    async setEnabled({ id, enabled }: { id: string; enabled: boolean }, by: Actor) {
+    async setEnabled({ id, enabled }: { id: string; enabled: boolean }, actor: Actor) {
       const command = enabled
         ? { type: 'EnableOperator' as const }
         : { type: 'DisableOperator' as const, otherAdministrators: countOtherAdministrators(id) };
-      await perform(deps, operatorDecider, operatorStream(id), command, by);
+      await perform(deps, operatorDecider, operatorStream(id), command, actor);
     },
   };
 }

@@ -75,14 +75,14 @@ export function createSessionOutbox(deps: SignInDeps, store: LocalStore): Sessio
     if (!(await deps.ledger.status()).writable) return markAsOffline();
     for (let pending = pendingEvents[0]; pending !== undefined; pending = pendingEvents[0]) {
       const { id, event, isOffline } = pending;
-      const by = isOffline
+      const actor = isOffline
         ? { ...pending.by, reason: formatOfflineReason(deps.settings.node, pending.by.reason) }
         : pending.by;
       if (event.type === 'UseAppCode')
-        await tryExecute(deps, credentialsDecider, credentialsStream(id), event, by);
+        await tryExecute(deps, credentialsDecider, credentialsStream(id), event, actor);
       else if (isGrantEvent(event))
-        await tryExecute(deps, grantDecider, grantStream(id, event.at), event, by);
-      else await tryExecute(deps, sessionDecider, sessionStream(id), event, by);
+        await tryExecute(deps, grantDecider, grantStream(id, event.at), event, actor);
+      else await tryExecute(deps, sessionDecider, sessionStream(id), event, actor);
       save(pendingEvents.filter((item) => item !== pending));
     }
   }

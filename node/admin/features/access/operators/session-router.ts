@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { type PlainTextCode, refusalText } from '#node/admin/server/api/refusal-text.ts';
-import { actorFromContext, change, read, router } from '#node/admin/server/api/trpc.ts';
+import { actorFromContext, mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { UnprocessableError } from '#node/admin/server/api/unprocessable-error.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
@@ -35,48 +35,54 @@ async function replaceToken(ctx: AdminContext, token: string | null): Promise<vo
 const unprocessable = (text: PlainTextCode) => new UnprocessableError(refusalText(text));
 
 export const sessionRouter = router({
-  current: read({ access: 'public', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
-    async ({ ctx }) => {
-      if (!ctx.caller) return null;
-      const session = findSession(ctx.signIn.deps, ctx.caller.session?.id ?? '');
-      return {
-        name: ctx.caller.name,
-        roles: ctx.caller.roles,
-        ownRoles: ctx.caller.ownRoles ?? [],
-        organisation: ctx.caller.organisation,
-        mustChange: ctx.caller.mustChange,
-        mustSetUpFactor: ctx.caller.mustSetUpFactor ?? false,
-        method: session?.method ?? null,
-        needsLocalFactor: session?.needsLocalFactor ?? false,
-        isRecent: ctx.caller.session?.isRecent ?? false,
-        allowed: [...ctx.caller.procedures],
-        timeZone: resolveTimeZone(ctx.signIn.deps.settings),
-        mailbox: ctx.caller.organisation === null && ctx.services.mailbox !== null,
-      };
-    },
-  ),
+  current: queryProcedure({
+    access: 'public',
+    scope: 'organisation',
+    supportsPastView: 'ignored',
+    discloses: 'nothing',
+  }).query(async ({ ctx }) => {
+    if (!ctx.caller) return null;
+    const session = findSession(ctx.signIn.deps, ctx.caller.session?.id ?? '');
+    return {
+      name: ctx.caller.name,
+      roles: ctx.caller.roles,
+      ownRoles: ctx.caller.ownRoles ?? [],
+      organisation: ctx.caller.organisation,
+      mustChange: ctx.caller.mustChangePassword,
+      mustSetUpFactor: ctx.caller.mustSetUpFactor ?? false,
+      method: session?.method ?? null,
+      needsLocalFactor: session?.needsLocalFactor ?? false,
+      isRecent: ctx.caller.session?.isRecent ?? false,
+      allowed: [...ctx.caller.procedures],
+      timeZone: resolveTimeZone(ctx.signIn.deps.settings),
+      mailbox: ctx.caller.organisation === null && ctx.services.mailbox !== null,
+    };
+  }),
 
   /** The sign-in methods offered besides the password. */
-  ways: read({ access: 'public', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
-    ({ ctx }) => {
-      const { signIn } = ctx.signIn.deps.models;
-      const passkeys = signIn.findOperator((factors) => factors.passkeys.length > 0) !== null;
-      return { provider: signIn.settings.provider?.name ?? null, passkeys };
-    },
-  ),
+  ways: queryProcedure({
+    access: 'public',
+    scope: 'organisation',
+    supportsPastView: 'ignored',
+    discloses: 'nothing',
+  }).query(({ ctx }) => {
+    const { signIn } = ctx.signIn.deps.models;
+    const passkeys = signIn.findOperator((factors) => factors.passkeys.length > 0) !== null;
+    return { provider: signIn.settings.provider?.name ?? null, passkeys };
+  }),
 
   /** A challenge for a passkey to sign. */
-  challenge: change({ access: 'public', scope: 'organisation', discloses: 'nothing' }).mutation(({ ctx }) =>
-    sealTicket(ctx.signIn.deps, 'challenge', {}),
+  challenge: mutationProcedure({ access: 'public', scope: 'organisation', discloses: 'nothing' }).mutation(
+    ({ ctx }) => sealTicket(ctx.signIn.deps, 'challenge', {}),
   ),
 
   /** The result `wrong` reveals neither whether the account exists nor what was incorrect. */
-  signIn: change({ access: 'public', scope: 'organisation', discloses: 'nothing' })
+  signIn: mutationProcedure({ access: 'public', scope: 'organisation', discloses: 'nothing' })
     .input(credentialsInput.extend({ name: name.optional() }))
     .mutation(async ({ ctx, input }) => {
       const { signIn, address } = ctx;
       const result = await signIn.authenticator.authenticate(input, address);
-      if (result.kind !== 'proven') return result;
+      if (result.kind !== 'authenticated') return result;
       await replaceToken(ctx, await signIn.open(result.account, result.method, address, signIn.deps.nowMs()));
       return { kind: 'signed-in', name: result.account.id } as const;
     }),
@@ -85,12 +91,12 @@ export const sessionRouter = router({
    * Accepts the same credentials as a sign-in or, after single sign-on, only a code or passkey. The cookie is replaced
    * only on request, because a script may not read it from this response.
    */
-  confirm: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
+  confirm: mutationProcedure({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
     .input(credentialsInput.extend({ replaceCookie: z.boolean().default(false) }))
     .mutation(async ({ ctx, input: { replaceCookie, ...input } }) => {
       const session = requireOwnSession(ctx);
       const result = await ctx.signIn.reauthenticate(session, input, ctx.address);
-      if (result.kind !== 'proven') return result;
+      if (result.kind !== 'authenticated') return result;
       await ctx.signIn.confirm(
         session.id,
         session.operator,
@@ -101,13 +107,13 @@ export const sessionRouter = router({
     }),
 
   /** `page` is the origin of the admin UI. */
-  beginAtProvider: change({ access: 'public', scope: 'organisation', discloses: 'nothing' })
+  beginAtProvider: mutationProcedure({ access: 'public', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ page: z.string().max(300), confirms: z.boolean().default(false) }))
     .mutation(({ ctx, input }) =>
       ctx.signIn.provider.begin(input.page, input.confirms ? requireOwnSession(ctx).id : null),
     ),
 
-  finishAtProvider: change({ access: 'public', scope: 'organisation', discloses: 'nothing' })
+  finishAtProvider: mutationProcedure({ access: 'public', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ ticket: z.string().max(2_000), query: z.string().max(8_000) }))
     .mutation(async ({ ctx, input }) => {
       const { signIn, address, caller } = ctx;
@@ -129,23 +135,31 @@ export const sessionRouter = router({
       return { kind: 'confirmed' } as const;
     }),
 
-  signOut: change({ access: 'public', scope: 'organisation', discloses: 'nothing' }).mutation(({ ctx }) =>
-    replaceToken(ctx, null),
+  signOut: mutationProcedure({ access: 'public', scope: 'organisation', discloses: 'nothing' }).mutation(
+    ({ ctx }) => replaceToken(ctx, null),
   ),
 
   /** The caller's own sessions. `isThis` marks the current one. */
-  list: read({ access: 'signed-in', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
-    async ({ ctx }) => {
-      const currentSession = requireOwnSession(ctx);
-      const sessions = await listActiveSessions(ctx.signIn.deps, ctx.signIn.operators);
-      return sessions
-        .filter((row) => row.operator === currentSession.operator)
-        .map((row) => ({ ...row, isThis: row.id === currentSession.id }));
-    },
-  ),
+  list: queryProcedure({
+    access: 'signed-in',
+    scope: 'organisation',
+    supportsPastView: 'ignored',
+    discloses: 'nothing',
+  }).query(async ({ ctx }) => {
+    const currentSession = requireOwnSession(ctx);
+    const sessions = await listActiveSessions(ctx.signIn.deps, ctx.signIn.operators);
+    return sessions
+      .filter((row) => row.operator === currentSession.operator)
+      .map((row) => ({ ...row, isThis: row.id === currentSession.id }));
+  }),
 
   /** Ends one of the caller's own sessions. */
-  end: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing', dangerous: true })
+  end: mutationProcedure({
+    access: 'signed-in',
+    scope: 'organisation',
+    discloses: 'nothing',
+    dangerous: true,
+  })
     .input(z.strictObject({ id: z.string().max(64) }))
     .mutation(({ ctx, input: { id } }) => {
       if (findSession(ctx.signIn.deps, id)?.operator !== requireOwnSession(ctx).operator) {
@@ -154,19 +168,19 @@ export const sessionRouter = router({
       return endSession(ctx.signIn.deps, id, actorFromContext(ctx, ''));
     }),
 
-  changePassword: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
+  changePassword: mutationProcedure({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ current: password, next: newPassword }))
     .mutation(async ({ ctx, input }) => {
       const { signIn, address } = ctx;
-      const by = actorFromContext(ctx, '');
+      const actor = actorFromContext(ctx, '');
       const operatorId = ctx.caller!.name;
       const session = findSession(signIn.deps, ctx.caller?.session?.id ?? '');
       // Check the actor, because another kind of caller may have the same name as an operator.
       const passwordCheck =
-        by.actor === `operator/${operatorId}`
+        actor.actor === `operator/${operatorId}`
           ? await signIn.authenticator.verifyPassword(operatorId, input.current, address)
           : null;
-      if (passwordCheck?.kind !== 'proven') throw unprocessable('signIn.wrongCurrentPassword');
+      if (passwordCheck?.kind !== 'authenticated') throw unprocessable('signIn.wrongCurrentPassword');
       if (passwordCheck.method === 'break-glass') throw unprocessable('signIn.generatedPassword');
       // Whoever set or saw the current password would still know it. Normalised as for hashing (password.ts).
       if (input.next.normalize('NFC') === input.current.normalize('NFC')) {
@@ -176,7 +190,7 @@ export const sessionRouter = router({
         throw new AdminRefusal('guessable', 'signIn.guessablePassword');
       }
       const passwordHash = await hashPassword(input.next);
-      await ctx.services.operators.setPassword({ id: operatorId, passwordHash, mustChange: false }, by);
+      await ctx.services.operators.setPassword({ id: operatorId, passwordHash, mustChange: false }, actor);
       // The password change has ended all of the operator's sessions, so open a new one for this browser.
       if (session === null) return;
       const account = { ...passwordCheck.account, passwordHash };

@@ -131,8 +131,8 @@ export async function listActiveSessions(
 export async function endSession(
   deps: SessionDeps,
   id: string,
-  by: Actor,
+  actor: Actor,
 ): Promise<{ isEverywhere: boolean }> {
-  await deps.outbox.add({ id, event: { type: 'OperatorSessionEnded', at: by.atMs }, by });
+  await deps.outbox.add({ id, event: { type: 'OperatorSessionEnded', at: actor.atMs }, by: actor });
   return { isEverywhere: deps.models.signIn.sessions.get(id)?.isEnded !== false };
 }

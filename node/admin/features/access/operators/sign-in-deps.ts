@@ -70,10 +70,10 @@ export async function tryExecute<C, E extends { readonly type: string }, S, R ex
   decider: Decider<C, E, S, R>,
   stream: string,
   command: C,
-  by: Actor,
+  actor: Actor,
 ): Promise<Execution<E, S, R>> {
   try {
-    const execution = await execute(deps.ledger, decider, stream, command, by);
+    const execution = await execute(deps.ledger, decider, stream, command, actor);
     await catchUp(deps);
     return execution;
   } catch (error) {
@@ -87,9 +87,9 @@ export async function executeOrThrow<C, E extends { readonly type: string }, S, 
   decider: Decider<C, E, S, R>,
   stream: string,
   command: C,
-  by: Actor,
+  actor: Actor,
 ): Promise<readonly E[]> {
-  const execution = await tryExecute(deps, decider, stream, command, by);
+  const execution = await tryExecute(deps, decider, stream, command, actor);
   if (execution.kind === 'refused') throw refusal(execution.refusal);
   return execution.events;
 }

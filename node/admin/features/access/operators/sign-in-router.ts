@@ -5,16 +5,16 @@ import { SESSION_GRACE_HOURS } from '#domain/admin/operators/provider-grant.ts';
 import { isRole } from '#domain/admin/operators/role.ts';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { exposure } from '#node/admin/server/api/exposure.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { limitMessage } from '#node/admin/server/api/invalid-field.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
-  read,
+  mutationProcedure,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { trustedCasInput } from '#node/admin/server/api/trusted-authorities.ts';
 import { isLoopbackUrl } from './oidc-client.ts';
@@ -34,27 +34,27 @@ const callsPerMinute = z
     limitMessage('zeroOrAtLeast', CALLS_PER_MINUTE_MIN),
   );
 
-const id = line(64).min(1);
-const issuer = line(300).refine((text) => {
+const id = singleLineString(64).min(1);
+const issuer = singleLineString(300).refine((text) => {
   const url = URL.parse(text);
   return url !== null && (url.protocol === 'https:' || (url.protocol === 'http:' && isLoopbackUrl(url)));
 }, FIELD_MESSAGES.beginsWithHttps);
 
 const GRACE_HOURS_MAX = 30 * 24;
-const claimValueList = z.array(line(200).min(1).regex(/^\S+$/, FIELD_MESSAGES.noSpaces)).max(20);
+const claimValueList = z.array(singleLineString(200).min(1).regex(/^\S+$/, FIELD_MESSAGES.noSpaces)).max(20);
 
 const provider = z
   .strictObject({
-    name: line(60).min(1),
+    name: singleLineString(60).min(1),
     issuer,
-    clientId: line(300).min(1),
-    secret: line(1_000).min(1).optional(),
+    clientId: singleLineString(300).min(1),
+    secret: singleLineString(1_000).min(1).optional(),
     trust: trustedCasInput.default(''),
     pages: z.array(pageOrigin).min(1).max(20),
-    scopes: line(300).default('profile'),
-    rolesClaim: line(200).default(''),
+    scopes: singleLineString(300).default('profile'),
+    rolesClaim: singleLineString(200).default(''),
     roles: z
-      .array(z.strictObject({ value: line(300).min(1), role: id }))
+      .array(z.strictObject({ value: singleLineString(300).min(1), role: id }))
       .max(100)
       .default([]),
     checkAccounts: z.boolean().optional(),
@@ -69,16 +69,19 @@ const provider = z
   });
 
 export const signInRouter = router({
-  state: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.signIn.state(),
-  ),
+  state: queryProcedure({
+    access: 'operators',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.signIn.state()),
 
-  setPolicy: change({
+  setPolicy: mutationProcedure({
     access: 'operators',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    exposes: exposure<{ initialPasswordHours?: number }>('change-operators', {
+    sensitiveAction: defineExposure<{ initialPasswordHours?: number }>('change-operators', {
       async when(policy, { signIn }) {
         if (Object.values<unknown>(policy).includes(false)) return true;
         // A longer period makes expired initial passwords valid again. With 0, they never expire.
@@ -98,12 +101,12 @@ export const signInRouter = router({
     )
     .mutation(forwardTo((services) => services.signIn.setPolicy)),
 
-  setProvider: change({
+  setProvider: mutationProcedure({
     access: 'operators',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    exposes: 'change-operators',
+    sensitiveAction: 'change-operators',
   })
     .input(provider)
     .mutation(async ({ ctx, input: { reason: auditReason, ...settings } }) => {
@@ -114,54 +117,62 @@ export const signInRouter = router({
       await ctx.services.signIn.setProvider(settings, actorFromContext(ctx, auditReason));
     }),
 
-  removeProvider: change({
+  removeProvider: mutationProcedure({
     access: 'operators',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    exposes: 'change-operators',
+    sensitiveAction: 'change-operators',
   })
     .input(z.strictObject({ reason }))
     .mutation(({ ctx, input }) => ctx.services.signIn.removeProvider(actorFromContext(ctx, input.reason))),
 
   /** OpenID Connect Core 1.0, section 2, limits a subject to 255 characters. */
-  bind: change({
+  bind: mutationProcedure({
     access: 'operators',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    exposes: 'change-operators',
+    sensitiveAction: 'change-operators',
   })
-    .input(z.strictObject({ id, subject: line(255).min(1).nullable(), reason }))
+    .input(z.strictObject({ id, subject: singleLineString(255).min(1).nullable(), reason }))
     .mutation(forwardTo((services) => services.signIn.bind)),
 
-  removeFactor: change({
+  removeFactor: mutationProcedure({
     access: 'operators',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    exposes: 'change-operators',
+    sensitiveAction: 'change-operators',
   })
     .input(z.strictObject({ id, factor: factorName.default('all'), reason }))
     .mutation(forwardTo((services) => services.signIn.removeFactor)),
 
-  sessions: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.services.signIn.sessions(),
-  ),
+  sessions: queryProcedure({
+    access: 'operators',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.signIn.sessions()),
 
-  endSession: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
+  endSession: mutationProcedure({
+    access: 'operators',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true,
+  })
     .input(z.strictObject({ id, reason }))
     .mutation(({ ctx, input }) =>
       ctx.services.signIn.endSession(input.id, actorFromContext(ctx, input.reason)),
     ),
 
   /** The password is shown once. */
-  makeBreakGlass: change({
+  makeBreakGlass: mutationProcedure({
     access: 'operators',
     scope: 'gateway',
     discloses: { recordedAs: 'BreakGlassChosen' },
     dangerous: true,
-    exposes: 'change-operators',
+    sensitiveAction: 'change-operators',
   })
     .input(z.strictObject({ reason }))
     .mutation(async ({ ctx, input }) => {
@@ -169,7 +180,7 @@ export const signInRouter = router({
       return { ...account, revokedTokens: await revokeOperatorTokens(ctx, account.id, input.reason) };
     }),
 
-  acknowledgeBreakGlass: change({
+  acknowledgeBreakGlass: mutationProcedure({
     access: 'operators',
     scope: 'gateway',
     discloses: 'nothing',

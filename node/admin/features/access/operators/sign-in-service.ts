@@ -67,26 +67,26 @@ export interface SignInState {
 
 export function createSignInService(deps: SessionDeps, operators: OperatorsService) {
   const { signIn } = deps.models;
-  const perform = async (command: SignInCommand, by: Actor): Promise<void> => {
-    await executeOrThrow(deps, signInDecider, SIGN_IN_STREAM, command, by);
+  const perform = async (command: SignInCommand, actor: Actor): Promise<void> => {
+    await executeOrThrow(deps, signInDecider, SIGN_IN_STREAM, command, actor);
   };
   return {
     state: () => buildSignInState(deps, operators),
     /** Omitted fields are unchanged. */
     async setPolicy(
       change: { [Key in keyof SignInPolicy]?: SignInPolicy[Key] | undefined },
-      by: Actor,
+      actor: Actor,
     ): Promise<SignInPolicy> {
       const policy = {
         ...signIn.settings.policy,
         ...Object.fromEntries(Object.entries(change).filter(([, value]) => value !== undefined)),
         ...(change.secondFactor !== undefined && { secondFactorAfterDemo: false }),
       };
-      await perform({ type: 'SetPolicy', policy, at: by.atMs }, by);
+      await perform({ type: 'SetPolicy', policy, at: actor.atMs }, actor);
       return getSignInPolicy(deps);
     },
     /** Runs discovery first. If `secret` is omitted and the issuer is unchanged, the existing secret is kept. So are omitted requirements. */
-    async setProvider({ secret: newSecret, ...settings }: ProviderChange, by: Actor) {
+    async setProvider({ secret: newSecret, ...settings }: ProviderChange, actor: Actor) {
       const previous = signIn.settings.provider;
       // Never send one provider's secret to another.
       const existingSecret = previous?.issuer === settings.issuer ? previous.secret : null;
@@ -98,30 +98,30 @@ export function createSignInService(deps: SessionDeps, operators: OperatorsServi
       await discover(deps, provider).catch((error: unknown) => {
         throw new AdminRefusal('not-allowed', 'signIn.providerUnusable', { detail: formatOidcError(error) });
       });
-      await perform({ type: 'SetProvider', provider, at: by.atMs }, by);
+      await perform({ type: 'SetProvider', provider, at: actor.atMs }, actor);
     },
-    removeProvider: (by: Actor) => perform({ type: 'SetProvider', provider: null, at: by.atMs }, by),
+    removeProvider: (actor: Actor) => perform({ type: 'SetProvider', provider: null, at: actor.atMs }, actor),
     /** A null subject returns the operator to password sign-in. */
-    async bind({ id, subject }: { id: string; subject: string | null }, by: Actor) {
+    async bind({ id, subject }: { id: string; subject: string | null }, actor: Actor) {
       const { provider, breakGlass } = signIn.settings;
       if ((await operators.findAccount(id)) === null) throw new AdminRefusal('unknown', 'operators.notFound');
-      if (subject === null) return bindIdentity(deps, id, null, by);
+      if (subject === null) return bindIdentity(deps, id, null, actor);
       if (provider === null) throw new AdminRefusal('not-allowed', 'signIn.noProvider');
       if (id === breakGlass) throw new AdminRefusal('not-allowed', 'signIn.mustWorkWithoutProvider');
-      await bindIdentity(deps, id, { issuer: provider.issuer, subject }, by);
+      await bindIdentity(deps, id, { issuer: provider.issuer, subject }, actor);
     },
-    async removeFactor({ id, factor }: { id: string; factor: string }, by: Actor) {
+    async removeFactor({ id, factor }: { id: string; factor: string }, actor: Actor) {
       if ((await operators.findAccount(id)) === null) throw new AdminRefusal('unknown', 'operators.notFound');
-      const command = { type: 'RemoveFactor', factor, keeps: null, at: by.atMs } as const;
-      await executeOrThrow(deps, credentialsDecider, credentialsStream(id), command, by);
+      const command = { type: 'RemoveFactor', factor, keeps: null, at: actor.atMs } as const;
+      await executeOrThrow(deps, credentialsDecider, credentialsStream(id), command, actor);
     },
     sessions: () => listActiveSessions(deps, operators),
-    async endSession(id: string, by: Actor): Promise<{ isEverywhere: boolean }> {
+    async endSession(id: string, actor: Actor): Promise<{ isEverywhere: boolean }> {
       if (findSession(deps, id) === null) throw new AdminRefusal('unknown', 'signIn.noSession');
-      return endSession(deps, id, by);
+      return endSession(deps, id, actor);
     },
     /** Creates the account, or resets its password. */
-    createBreakGlassAccount: (by: Actor) => createBreakGlassAccount(deps, operators, by),
+    createBreakGlassAccount: (actor: Actor) => createBreakGlassAccount(deps, operators, actor),
     /** Acknowledges the given sessions, or all so far if omitted, and returns them. */
     acknowledge: acknowledgeBreakGlassUses.bind(null, deps),
   };

@@ -52,7 +52,7 @@ const toCaller = (operator: OperatorRow, access: AccessRules): Caller => ({
   procedures: access.allowedProcedures(operator),
   areas: access.changeableAreas(operator),
   organisation: operator.organisation,
-  mustChange: operator.mustChange,
+  mustChangePassword: operator.mustChange,
 });
 
 /** A 2FA code from the command line. `run` is a random value shared by all requests of one command. */
@@ -71,7 +71,7 @@ const notAllowed = (text: RefusalText): TRPCError =>
 
 /** For callers without a sign-in form. Throws if the operator has to wait for another code. */
 function isAccepted(result: Authenticated | AuthenticationFailure): result is Authenticated {
-  if (result.kind !== 'next-code') return result.kind === 'proven';
+  if (result.kind !== 'next-code') return result.kind === 'authenticated';
   throw notAllowed(refusalText('signIn.codeReserved', { seconds: Math.ceil(result.waitMs / 1000) }));
 }
 
@@ -136,14 +136,14 @@ export class SignIn {
     setToken: ((token: string) => void) | null,
   ): Promise<void> {
     const token = newToken();
-    const by = selfActor(operator, this.deps.nowMs());
+    const actor = selfActor(operator, this.deps.nowMs());
     const event = {
       type: 'OperatorConfirmed',
       method,
       ...(setToken && { token: shortDigest(token) }),
-      at: by.atMs,
+      at: actor.atMs,
     } as const;
-    await this.deps.outbox.add({ id, event, by });
+    await this.deps.outbox.add({ id, event, by: actor });
     setToken?.(token);
   }
 
@@ -155,7 +155,7 @@ export class SignIn {
     if (account === null || !hasFactor(this.deps.models.signIn.getCredentials(operator)))
       return { kind: 'use-provider' } as const;
     return this.authenticator.verifySecondFactor(
-      { kind: 'proven', account, method },
+      { kind: 'authenticated', account, method },
       credentials,
       address,
       'confirmation',
@@ -182,10 +182,14 @@ export class SignIn {
     if (isUserActivity && at - session.usedAt >= ACTIVITY_RECORD_INTERVAL_MS) {
       void deps.outbox.add({ id, event: { type: 'OperatorSessionUsed', at }, by: selfActor(account.id, at) });
     }
-    const confirmsDangerous = deps.models.signIn.settings.policy.confirmDangerous;
+    const requiresReauthentication = deps.models.signIn.settings.policy.confirmDangerous;
     return {
       ...this.#buildCaller(account, session.method),
-      session: { id, isRecent: !isReplaced && at - session.provenAt <= RECENT_AUTH_MS, confirmsDangerous },
+      session: {
+        id,
+        isRecent: !isReplaced && at - session.provenAt <= RECENT_AUTH_MS,
+        requiresReauthentication,
+      },
     };
   }
 
@@ -198,7 +202,7 @@ export class SignIn {
     const address = 'command line';
     const firstFactor = await this.authenticator.verifyPassword(name, password, address);
     // The break-glass account is only for the admin UI, where its use is recorded. It is not needed on the host.
-    if (firstFactor.kind !== 'proven' || firstFactor.method !== 'password') return null;
+    if (firstFactor.kind !== 'authenticated' || firstFactor.method !== 'password') return null;
     if (this.authenticator.hasExpiredPassword(firstFactor.account, address))
       throw notAllowed(refusalText('signIn.initialPasswordExpired', { operator: name }));
     const factors = this.deps.models.signIn.getCredentials(name);
@@ -236,15 +240,15 @@ export class SignIn {
   #buildCaller(account: Account, method: OperatorSignInMethod): Caller {
     // The identity provider handles its own 2FA, and the break-glass account exists for when 2FA fails.
     if (method === 'provider' || method === 'break-glass')
-      return { ...toCaller(account, this.#access), mustChange: false };
+      return { ...toCaller(account, this.#access), mustChangePassword: false };
     const { models, settings } = this.deps;
     const { secondFactor, initialPasswordHours } = getSignInPolicy(this.deps);
     const mustSetUpFactor = secondFactor && !hasFactor(models.signIn.getCredentials(account.id));
     // Demo mode lets the first operator keep the password from the start-up output, but only until that mode ends.
     const hasPrintedPassword = account.id === FIRST_OPERATOR && account.passwordChangedAtMs === undefined;
-    const mustChange =
+    const mustChangePassword =
       account.mustChange || (hasPrintedPassword && initialPasswordHours > 0 && settings.tryOut === false);
-    return { ...toCaller(account, this.#access), mustChange, mustSetUpFactor };
+    return { ...toCaller(account, this.#access), mustChangePassword, mustSetUpFactor };
   }
 }
 

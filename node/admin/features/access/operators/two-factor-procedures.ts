@@ -12,7 +12,12 @@ import {
 } from '#domain/admin/operators/credentials.ts';
 import { AdminRefusal, needsConfirmationError } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
-import { actorFromContext, change, line, read } from '#node/admin/server/api/trpc.ts';
+import {
+  actorFromContext,
+  mutationProcedure,
+  queryProcedure,
+  singleLineString,
+} from '#node/admin/server/api/trpc.ts';
 import { toRelyingParty, verifyRegistration } from '#node/platform/auth/passkey.ts';
 import { renderQrCode } from '#node/platform/auth/qr-code.ts';
 import { newRecoveryCodes } from '#node/platform/auth/recovery-codes.ts';
@@ -36,7 +41,7 @@ function beginFactorChange(ctx: AdminContext) {
   const { id, operator, method, openedAt, needsLocalFactor } = requireOwnSession(ctx);
   if (method === 'break-glass') throw new AdminRefusal('not-allowed', 'signIn.noTwoFactor');
   // Otherwise whoever issued the initial password could register a passkey of their own.
-  if (ctx.caller?.mustChange) throw new AdminRefusal('not-allowed', 'signIn.setPasswordFirst');
+  if (ctx.caller?.mustChangePassword) throw new AdminRefusal('not-allowed', 'signIn.setPasswordFirst');
   const { deps } = ctx.signIn;
   // If the provider cannot re-authenticate, a recent sign-in is the only evidence there can be for the first factor.
   const isFirstFactor = needsLocalFactor && !hasFactor(deps.models.signIn.getCredentials(operator));
@@ -61,24 +66,27 @@ function beginFactorChange(ctx: AdminContext) {
 
 const setupExpiredError = (): AdminRefusal => new AdminRefusal('expired', 'signIn.setupTimedOut');
 
-const changeWithRecoveryCodes = change({
+const changeWithRecoveryCodes = mutationProcedure({
   access: 'signed-in',
   scope: 'organisation',
   discloses: { recordedAs: 'OperatorRecoveryCodesMade' },
 });
 
 export const twoFactorProcedures = {
-  factors: read({ access: 'signed-in', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
-    ({ ctx }) => getFactors(ctx.signIn.deps.models.signIn, requireOwnSession(ctx).operator),
-  ),
+  factors: queryProcedure({
+    access: 'signed-in',
+    scope: 'organisation',
+    supportsPastView: 'ignored',
+    discloses: 'nothing',
+  }).query(({ ctx }) => getFactors(ctx.signIn.deps.models.signIn, requireOwnSession(ctx).operator)),
 
   /** Has no effect until `addApp` verifies a code. `host` is this gateway's label in the app. */
-  beginApp: change({
+  beginApp: mutationProcedure({
     access: 'signed-in',
     scope: 'organisation',
     discloses: { recordedAs: 'OperatorAppAdded' }, // The secret is worthless until the app is added.
   })
-    .input(z.strictObject({ host: line(253) }))
+    .input(z.strictObject({ host: singleLineString(253) }))
     .mutation(async ({ ctx, input }) => {
       const { deps, operator } = beginFactorChange(ctx);
       const secret = newTotpSecret();
@@ -101,7 +109,7 @@ export const twoFactorProcedures = {
     }),
 
   addPasskey: changeWithRecoveryCodes
-    .input(passkeyResponse.extend({ name: line(60).min(1), page: pageOrigin }))
+    .input(passkeyResponse.extend({ name: singleLineString(60).min(1), page: pageOrigin }))
     .mutation(async ({ ctx, input }) => {
       const { challenge, told: response, name, page: origin } = input; // legacy name
       const { deps, keeps, at, withRecoveryCodes } = beginFactorChange(ctx);
@@ -121,10 +129,10 @@ export const twoFactorProcedures = {
 
   renewRecoveryCodes: changeWithRecoveryCodes.mutation(({ ctx }) => {
     const { at, withRecoveryCodes } = beginFactorChange(ctx);
-    return withRecoveryCodes((digests) => ({ type: 'MakeRecoveryCodes', digests, at }));
+    return withRecoveryCodes((digests) => ({ type: 'ReplaceRecoveryCodes', digests, at }));
   }),
 
-  removeFactor: change({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
+  removeFactor: mutationProcedure({ access: 'signed-in', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ factor: factorName }))
     .mutation(async ({ ctx, input }) => {
       const { keeps, at, perform } = beginFactorChange(ctx);

@@ -4,50 +4,63 @@ import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import {
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
   organisationName,
-  read,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 
 export const organisationsRouter = router({
-  list: read({ access: 'signed-in', scope: 'organisation', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.services.organisations.list(),
-  ),
+  list: queryProcedure({
+    access: 'signed-in',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.organisations.list()),
 
-  add: change({ access: 'administrator', scope: 'gateway', discloses: 'nothing', tokens: true })
-    .input(z.strictObject({ name: nameInput('hyphens'), reason: optionalReason }))
-    .mutation(forwardTo((services) => services.organisations.add)),
-
-  remove: change({ access: 'administrator', scope: 'gateway', discloses: 'nothing', tokens: true })
-    .input(z.strictObject({ name: organisationName, reason }))
-    .mutation(forwardTo((services) => services.organisations.remove)),
-
-  isolate: change({
+  add: mutationProcedure({
     access: 'administrator',
     scope: 'gateway',
     discloses: 'nothing',
-    tokens: true,
-    exposes: 'change-directory',
+    allowApiTokens: true,
+  })
+    .input(z.strictObject({ name: nameInput('hyphens'), reason: optionalReason }))
+    .mutation(forwardTo((services) => services.organisations.add)),
+
+  remove: mutationProcedure({
+    access: 'administrator',
+    scope: 'gateway',
+    discloses: 'nothing',
+    allowApiTokens: true,
+  })
+    .input(z.strictObject({ name: organisationName, reason }))
+    .mutation(forwardTo((services) => services.organisations.remove)),
+
+  isolate: mutationProcedure({
+    access: 'administrator',
+    scope: 'gateway',
+    discloses: 'nothing',
+    allowApiTokens: true,
+    sensitiveAction: 'change-directory',
   })
     .input(z.strictObject({ name: organisationName, reason }))
     .mutation(forwardTo((services) => services.organisations.isolate)),
 
   /** `organisation` may be `all`. Null removes the assignment. */
-  assignList: change({
+  assignList: mutationProcedure({
     access: 'administrator',
     scope: 'gateway',
     discloses: 'nothing',
-    tokens: true,
-    exposes: 'change-directory',
+    allowApiTokens: true,
+    sensitiveAction: 'change-directory',
   })
     .input(
       z.strictObject({
-        list: line(60)
+        list: singleLineString(60)
           .min(1)
           .regex(/^[^/]*$/, FIELD_MESSAGES.nameWithoutSlash),
         organisation: organisationName.nullable(),
@@ -57,13 +70,13 @@ export const organisationsRouter = router({
     .mutation(forwardTo((services) => services.organisations.assignList)),
 
   /** Assigns a mail domain and its users to an organisation. */
-  giveDomain: change({
+  giveDomain: mutationProcedure({
     access: 'administrator',
     scope: 'gateway',
     discloses: 'nothing',
-    tokens: true,
-    exposes: 'change-operators',
+    allowApiTokens: true,
+    sensitiveAction: 'change-operators',
   })
-    .input(z.strictObject({ domain: line(253), organisation: organisationName, reason }))
+    .input(z.strictObject({ domain: singleLineString(253), organisation: organisationName, reason }))
     .mutation(forwardTo((services) => services.organisations.assignDomain)),
 });

@@ -56,13 +56,13 @@ export function createOrganisationsService(deps: ServiceDeps) {
     };
   };
   /** Publishes the default rule set of a new gateway. */
-  async function publishDefaultRules(name: string, by: Actor): Promise<void> {
+  async function publishDefaultRules(name: string, actor: Actor): Promise<void> {
     const stream = ruleSetStream(name);
     // The event log treats the same ID as a repeat of the same request.
-    const stepActor = (step: string): Actor => ({ ...by, requestId: `${by.requestId} ${step}` });
-    const save = { type: 'SaveRuleSetDraft' as const, book: DEFAULT_RULE_SET, at: by.atMs };
+    const stepActor = (step: string): Actor => ({ ...actor, requestId: `${actor.requestId} ${step}` });
+    const save = { type: 'SaveRuleSetDraft' as const, book: DEFAULT_RULE_SET, at: actor.atMs };
     await perform(deps, ruleSetDecider, stream, save, stepActor('draft'));
-    const publish = { type: 'PublishRuleSetDraft' as const, at: by.atMs };
+    const publish = { type: 'PublishRuleSetDraft' as const, at: actor.atMs };
     await perform(deps, ruleSetDecider, stream, publish, stepActor('publish'));
   }
   return {
@@ -70,44 +70,56 @@ export function createOrganisationsService(deps: ServiceDeps) {
     async list(): Promise<readonly OrganisationRow[]> {
       return organisations.names().map(toOrganisationRow);
     },
-    async add({ name }: { name: string }, by: Actor) {
+    async add({ name }: { name: string }, actor: Actor) {
       const command = { type: 'AddOrganisation', name } as const;
-      await perform(deps, organisationDecider, organisationStream(name), command, by);
+      await perform(deps, organisationDecider, organisationStream(name), command, actor);
       // The shared rules may send copies to another company's archive or users.
-      if (policy.get(name).published === null) await publishDefaultRules(name, by);
+      if (policy.get(name).published === null) await publishDefaultRules(name, actor);
     },
     /** Fails while the organisation has mail domains or operators. */
-    async remove({ name }: { name: string }, by: Actor) {
+    async remove({ name }: { name: string }, actor: Actor) {
       const { domains, operators: members } = toOrganisationRow(requireKnownOrganisation(deps.models, name));
       const remaining = [...domains, ...members];
       if (remaining.length > 0)
         throw new AdminRefusal('not-allowed', 'organisations.notEmpty', { remaining });
-      await perform(deps, organisationDecider, organisationStream(name), { type: 'RemoveOrganisation' }, by);
+      await perform(
+        deps,
+        organisationDecider,
+        organisationStream(name),
+        { type: 'RemoveOrganisation' },
+        actor,
+      );
     },
     /** The names visible to its rules, so that a group known only to other organisations causes a warning. */
     directoryNames: async (name: string) =>
       scopedDirectoryNames(deps.models, createOrganisationScope(deps.models, name), false),
-    async isolate({ name }: { name: string }, by: Actor) {
+    async isolate({ name }: { name: string }, actor: Actor) {
       if (requireKnownOrganisation(deps.models, name) === FIRST_ORGANISATION)
         throw new AdminRefusal('not-allowed', 'organisations.isolateOthers');
-      await perform(deps, organisationDecider, organisationStream(name), { type: 'IsolateOrganisation' }, by);
+      await perform(
+        deps,
+        organisationDecider,
+        organisationStream(name),
+        { type: 'IsolateOrganisation' },
+        actor,
+      );
     },
     /** The list need not exist yet; the response reports whether it does. */
     async assignList(
       { list, organisation }: { list: string; organisation: string | null },
-      by: Actor,
+      actor: Actor,
     ): Promise<{ readonly exists: boolean }> {
       if (organisation !== null && organisation !== ALL_ORGANISATIONS)
         requireKnownOrganisation(deps.models, organisation);
       const command = { type: 'AssignList', list, organisation } as const;
-      await perform(deps, listOrganisationDecider, listOrganisationStream(list), command, by);
+      await perform(deps, listOrganisationDecider, listOrganisationStream(list), command, actor);
       return { exists: Boolean(deps.models.directory.list(list)?.state.kind) };
     },
     /** Assigns a mail domain and its users to this organisation. */
-    async assignDomain({ domain, organisation }: { domain: string; organisation: string }, by: Actor) {
+    async assignDomain({ domain, organisation }: { domain: string; organisation: string }, actor: Actor) {
       const organisationName = requireKnownOrganisation(deps.models, organisation);
-      const command = { type: 'ChooseOrganisation', organisation: organisationName } as const;
-      await perform(deps, mailDomainDecider, mailDomainStream(parseDomainInput(domain)), command, by);
+      const command = { type: 'AssignOrganisation', organisation: organisationName } as const;
+      await perform(deps, mailDomainDecider, mailDomainStream(parseDomainInput(domain)), command, actor);
     },
   };
 }

@@ -7,7 +7,7 @@ import { extractTimeMs, formatTimeKey } from '#node/admin/features/mail/messages
 import {
   type ClusterTraces,
   createClusterTraces,
-  type MailPage,
+  type MessagePage,
   mergeUnreachable,
   type QueryGateways,
   type TraceView,
@@ -15,7 +15,7 @@ import {
 import { extractSearchTerms } from '#node/admin/features/mail/messages/message-terms.ts';
 import { createRejectionFilter } from '#node/admin/features/mail/messages/rejections.ts';
 import { DOMAINS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
-import type { MailParts, SendRecord } from '#node/admin/features/mail/messages/trace-records.ts';
+import type { MessageRecords, SendRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import { matchesSearch, type TraceSearch } from '#node/admin/features/mail/messages/trace-search.ts';
 import type { QuarantineAction, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { CorrespondenceCheck } from '#node/admin/features/policy/rules/restricted-facts.ts';
@@ -33,9 +33,9 @@ export function scopedTraces(queryGateways: QueryGateways, scope: Scope): Cluste
  * A page that is not full ends at a hidden message, which its cursor would reveal. The search therefore goes on until the
  * page is full or nothing is left. If that takes too long, the cursor is cut down to a time.
  */
-async function searchVisible(traces: ClusterTraces, request: TraceSearch): Promise<MailPage> {
+async function searchVisible(traces: ClusterTraces, request: TraceSearch): Promise<MessagePage> {
   const deadlineMs = Date.now() + SEARCH_MS_MAX;
-  const pages: MailPage[] = [];
+  const pages: MessagePage[] = [];
   let { before, limit } = request;
   do {
     const page = await traces.search({ ...request, before, limit });
@@ -81,7 +81,7 @@ const scopedTraceView = (scope: Scope): TraceView => ({
 });
 
 /** Returns null if no part of the message belongs to the organisation. */
-function findVisibleParts(parts: MailParts, scope: Scope): MailParts | null {
+function findVisibleParts(parts: MessageRecords, scope: Scope): MessageRecords | null {
   const { received, decided, sent, acts: actions, holds, mailbox, notice, notices } = parts;
   if (notice) return scope.has(notice.sender) ? parts : null;
   const sender = received?.sender ?? null;
@@ -149,23 +149,23 @@ export function scopedQueue(queue: QueueService, { organisation }: Scope): Scope
     if (!item || secondMatch) throw notFound('quarantine.notFound');
     return item.holdId;
   };
-  const toQuarantineAction = (act: string): QuarantineAction => {
-    if (act === 'retry' || act === 'stop' || act === 'remove') throw notFound('quarantine.notFound');
-    return act as QuarantineAction;
+  const toQuarantineAction = (action: string): QuarantineAction => {
+    if (action === 'retry' || action === 'stop' || action === 'remove') throw notFound('quarantine.notFound');
+    return action as QuarantineAction;
   };
   return {
     listQuarantinedEverywhere,
     listQuarantined: async () =>
       (await queue.listQuarantined()).filter((row) => row.organisation === organisation),
     outline: async (input) => queue.outline(await resolveHoldId(input)),
-    act: async (request, by) =>
+    act: async (request, actor) =>
       queue.act(
         { ...request, act: toQuarantineAction(request.act), id: await resolveHoldId(request.id) },
-        by,
+        actor,
       ),
-    async actOnMany(request, by) {
+    async actOnMany(request, actor) {
       const ids = await Promise.all(request.ids.map(resolveHoldId));
-      return queue.actOnMany({ ...request, act: toQuarantineAction(request.act), ids }, by);
+      return queue.actOnMany({ ...request, act: toQuarantineAction(request.act), ids }, actor);
     },
   };
 }

@@ -26,11 +26,11 @@ export interface ServiceView {
 
 export function scopedServices(
   services: AdminServices,
-  { models, ledger, past }: Pick<ServiceDeps, 'models' | 'ledger' | 'past'>,
+  { models, ledger, pastView }: Pick<ServiceDeps, 'models' | 'ledger' | 'pastView'>,
   queryGateways: QueryGateways,
 ): (organisation: string) => ServiceView {
   return (organisation) => {
-    const scope = createOrganisationScope(models, organisation, past?.currentModels);
+    const scope = createOrganisationScope(models, organisation, pastView?.currentModels);
     const overrides: { [Topic in keyof AdminServices]?: Partial<AdminServices[Topic]> | null } = {
       // Used only by the session procedure that changes the caller's own password.
       operators: { setPassword: services.operators.setPassword },
@@ -39,7 +39,7 @@ export function scopedServices(
       },
       approvals: {
         list: (viewer) => services.approvals.list({ ...viewer, organisation }),
-        decide: (request, by) => services.approvals.decide({ ...request, organisation }, by),
+        decide: (request, actor) => services.approvals.decide({ ...request, organisation }, actor),
         // `persons` counts gateway-wide approvers, so it is hidden here.
         policy: async () => ({ ...(await services.approvals.policy()), persons: {} }),
       },
@@ -50,7 +50,7 @@ export function scopedServices(
       logSettings: { get: services.logSettings.get },
       preview: {
         resolveTarget: (request) => services.preview.resolveTarget({ ...request, organisation }),
-        show: (request, by) => services.preview.show({ ...request, organisation }, by),
+        show: (request, actor) => services.preview.show({ ...request, organisation }, actor),
       },
       directory: {
         ...scopedImport(services.directory, scope),
@@ -70,9 +70,9 @@ export function scopedServices(
       // A job belongs to the operator who began it.
       ediscovery: {
         ...services.ediscovery,
-        async begin(request, by) {
+        async begin(request, actor) {
           if (!request.custodians.every(scope.hasRawAddress)) throw notFound('users.notFound');
-          return services.ediscovery.begin(request, by);
+          return services.ediscovery.begin(request, actor);
         },
       },
       past: services.past,
@@ -139,16 +139,16 @@ function scopedPolicy(policy: PolicyService, scope: Scope): PolicyService {
   const scoped = <R extends RuleSetOwner>(request: R) => pinToOrganisation(scope, request);
   return {
     state: async (request = {}) => policy.state(scoped(request)),
-    saveDraft: async (request, by) => policy.saveDraft(scoped(request), by),
-    discardDraft: async (request, by) => policy.discardDraft(scoped(request), by),
-    publish: async (request, by) => policy.publish(scoped(request), by),
-    schedule: async (request, by) => policy.schedule(scoped(request), by),
+    saveDraft: async (request, actor) => policy.saveDraft(scoped(request), actor),
+    discardDraft: async (request, actor) => policy.discardDraft(scoped(request), actor),
+    publish: async (request, actor) => policy.publish(scoped(request), actor),
+    schedule: async (request, actor) => policy.schedule(scoped(request), actor),
     before: async (request) => policy.before(scoped(request)),
     routes: async (request) => policy.routes(scoped(request)),
     // Planned domains could belong to another organisation, whose URLs the caller must not see.
     check: async ({ planned, ...request }) =>
       policy.check({ ...scoped(request), planned: { ...planned, domains: undefined } }),
-    undo: async (request, by) => policy.undo(scoped(request), by),
+    undo: async (request, actor) => policy.undo(scoped(request), actor),
     explain: async (request) => policy.explain({ ...scoped(request), isScoped: true }),
   };
 }
@@ -183,17 +183,17 @@ function scopedCertificates(certificates: CertificatesService, scope: Scope): Sc
       await requireInScope(request.id);
       return certificates.export(request);
     },
-    async revoke(request, by) {
+    async revoke(request, actor) {
       await requireInScope(request.id);
-      return certificates.revoke(request, by);
+      return certificates.revoke(request, actor);
     },
-    async renewKey(request, by) {
+    async renewKey(request, actor) {
       await requireInScope(request.id);
-      await certificates.renewKey(request, by);
+      await certificates.renewKey(request, actor);
     },
-    async createKeys(request, by) {
+    async createKeys(request, actor) {
       if (!scope.hasRawAddress(request.address)) throw notFound('users.notFound');
-      return certificates.createKeys(request, by);
+      return certificates.createKeys(request, actor);
     },
   };
 }

@@ -20,17 +20,17 @@ export function scopedDelegates(delegates: DelegatesService, scope: Scope): Dele
   };
   return {
     list: async () => (await delegates.list()).filter(({ address }) => scope.has(address)),
-    async describe(request, by) {
+    async describe(request, actor) {
       requireInScope(request.address, request.deputy);
-      return delegates.describe(request, by);
+      return delegates.describe(request, actor);
     },
-    async appoint(request, by) {
+    async appoint(request, actor) {
       requireInScope(request.address, request.deputy);
-      await delegates.appoint(request, by);
+      await delegates.appoint(request, actor);
     },
-    async dismiss(request, by) {
+    async dismiss(request, actor) {
       requireInScope(request.address);
-      await delegates.dismiss(request, by);
+      await delegates.dismiss(request, actor);
     },
   };
 }
@@ -79,26 +79,26 @@ export function scopedUsers(users: UsersService, scope: Scope): ScopedUsers {
       const location = await users.locate(request);
       return location && { ...location, isOurs: scope.has(`x@${location.domain}`) };
     },
-    async enroll(request, by) {
+    async enroll(request, actor) {
       requireEnrollable(request.address);
-      await users.enroll(request, by);
+      await users.enroll(request, actor);
     },
-    async withdraw(request, by) {
+    async withdraw(request, actor) {
       if (!scope.hasRawAddress(request.address)) throw notFound('users.notFound');
-      await users.withdraw(request, by);
+      await users.withdraw(request, actor);
     },
     domains: async () => (await users.domains()).filter((row) => scope.has(`x@${row.domain}`)),
-    async setDomainLanguage(request, by) {
+    async setDomainLanguage(request, actor) {
       requireDomainInScope(request.domain);
-      await users.setDomainLanguage(request, by);
+      await users.setDomainLanguage(request, actor);
     },
-    async setRecipientCheck(request, by) {
+    async setRecipientCheck(request, actor) {
       requireDomainInScope(request.domain);
-      await users.setRecipientCheck(request, by);
+      await users.setRecipientCheck(request, actor);
     },
-    async setPublished(request, by) {
+    async setPublished(request, actor) {
       requireDomainInScope(request.domain);
-      await users.setPublished(request, by);
+      await users.setPublished(request, actor);
     },
   };
 }
@@ -125,20 +125,20 @@ export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
       return paginate(visible, request);
     },
     pair: async (pair) => (isInScope(pair) ? pdf.pair(pair) : null),
-    async show(request, by) {
+    async show(request, actor) {
       requireInScope(request);
-      return pdf.show(request, by);
+      return pdf.show(request, actor);
     },
-    async reset(pair, by) {
+    async reset(pair, actor) {
       requireInScope(pair);
-      await pdf.reset(pair, by);
+      await pdf.reset(pair, actor);
     },
-    async resendNotice(pair, by) {
+    async resendNotice(pair, actor) {
       requireInScope(pair);
-      await pdf.resendNotice(pair, by);
+      await pdf.resendNotice(pair, actor);
     },
     templates: async () => (await pdf.templates()).filter((row) => scope.has(`x@${row.domain}`)),
-    async setTemplate(request, by) {
+    async setTemplate(request, actor) {
       requireDomainInScope(request.domain);
       // Links carry secrets for accounts that organisations may share, so they must not lead to an arbitrary host.
       const saved = (await pdf.templates()).find(
@@ -148,11 +148,11 @@ export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
       const template = { ...urls, ...request.template };
       if (template.webmailUrl !== urls.webmailUrl || template.portalUrl !== urls.portalUrl)
         throw new AdminRefusal('not-allowed', 'organisations.urlsNeedGatewayOperator');
-      await pdf.setTemplate({ ...request, template }, by);
+      await pdf.setTemplate({ ...request, template }, actor);
     },
-    async removeTemplate(request, by) {
+    async removeTemplate(request, actor) {
       requireDomainInScope(request.domain);
-      await pdf.removeTemplate(request, by);
+      await pdf.removeTemplate(request, actor);
     },
   };
 }
@@ -169,6 +169,6 @@ export function scopedImport(
   }
   return {
     preview: async (request) => directory.preview(scoped(request)),
-    import: async (request, by) => directory.import(scoped(request), by),
+    import: async (request, actor) => directory.import(scoped(request), actor),
   };
 }

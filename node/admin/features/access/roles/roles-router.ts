@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
-import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { forwardTo, mutationProcedure, queryProcedure, reason, router } from '#node/admin/server/api/trpc.ts';
 import { scopesAllowing } from '#node/admin/server/rest/token-scope.ts';
 
 const name = nameInput('punctuation');
@@ -13,38 +13,49 @@ const permissions = z
   .max(PERMISSIONS.length);
 
 export const rolesRouter = router({
-  list: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(
-    async ({ ctx }) => ({
-      roles: await ctx.services.roles.list(),
-      permissions: PERMISSIONS.map((permission) => ({ ...permission })),
-    }),
-  ),
+  list: queryProcedure({
+    access: 'operators',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(async ({ ctx }) => ({
+    roles: await ctx.services.roles.list(),
+    permissions: PERMISSIONS.map((permission) => ({ ...permission })),
+  })),
 
   /** After an upgrade: whose permissions change because user operators, not CA operators, manage users' keys. */
-  review: read({ access: 'operators', scope: 'gateway', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => {
-      const affectedScopes = ctx.access.procedures
-        .filter(({ access }) => access === 'certificates' || access === 'trust')
-        .flatMap((procedure) => scopesAllowing(procedure));
-      return ctx.services.roles.review((scope) => scope.some((entry) => affectedScopes.includes(entry)));
-    },
-  ),
+  review: queryProcedure({
+    access: 'operators',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => {
+    const affectedScopes = ctx.access.procedures
+      .filter(({ access }) => access === 'certificates' || access === 'trust')
+      .flatMap((procedure) => scopesAllowing(procedure));
+    return ctx.services.roles.review((scope) => scope.some((entry) => affectedScopes.includes(entry)));
+  }),
 
-  confirmSplit: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
-    .input(z.strictObject({ reason }))
-    .mutation(forwardTo((services) => services.roles.confirmSplit)),
-
-  set: change({
+  confirmSplit: mutationProcedure({
     access: 'operators',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    exposes: 'change-operators',
+  })
+    .input(z.strictObject({ reason }))
+    .mutation(forwardTo((services) => services.roles.confirmSplit)),
+
+  set: mutationProcedure({
+    access: 'operators',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true,
+    sensitiveAction: 'change-operators',
   })
     .input(z.strictObject({ name, permissions, reason }))
     .mutation(forwardTo((services) => services.roles.set)),
 
-  remove: change({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
+  remove: mutationProcedure({ access: 'operators', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(z.strictObject({ name, reason }))
     .mutation(forwardTo((services) => services.roles.remove)),
 });

@@ -31,18 +31,18 @@ export function createRolesService(deps: ServiceDeps) {
     review: async (coversKeyProcedures: (scope: readonly string[]) => boolean) =>
       buildRoleReview(deps.models, deps.nowMs(), coversKeyProcedures),
     /** Ends the permissions that were kept from before the upgrade. */
-    async confirmSplit(_: object, by: Actor) {
-      await perform(deps, roleSplitDecider, ROLE_SPLIT_STREAM, { type: 'ConfirmRoleSplit' }, by);
+    async confirmSplit(_: object, actor: Actor) {
+      await perform(deps, roleSplitDecider, ROLE_SPLIT_STREAM, { type: 'ConfirmRoleSplit' }, actor);
     },
     /** Creates or updates a role. The change applies from each holder's next request. */
-    async set({ name, permissions }: { name: string; permissions: readonly string[] }, by: Actor) {
+    async set({ name, permissions }: { name: string; permissions: readonly string[] }, actor: Actor) {
       const command = { type: 'DefineRole', name, permissions } as const;
-      await perform(deps, customRoleDecider, customRoleStream(name), command, by);
+      await perform(deps, customRoleDecider, customRoleStream(name), command, actor);
     },
-    async remove({ name }: { name: string }, by: Actor) {
+    async remove({ name }: { name: string }, actor: Actor) {
       await awaitReadModels(deps); // Include assignments just made on another gateway.
       const command = { type: 'RemoveRole', holders: listHolders(name).length } as const;
-      await perform(deps, customRoleDecider, customRoleStream(name), command, by);
+      await perform(deps, customRoleDecider, customRoleStream(name), command, actor);
     },
   };
 }

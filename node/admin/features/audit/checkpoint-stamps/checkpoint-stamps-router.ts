@@ -1,7 +1,10 @@
-import { read, router } from '#node/admin/server/api/trpc.ts';
+import { queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 export const checkpointStampsRouter = router({
-  state: read({ access: 'trust', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.checkpointStamps.state(),
-  ),
+  state: queryProcedure({
+    access: 'trust',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.checkpointStamps.state()),
 });

@@ -31,10 +31,10 @@ export function createCheckpointStampsService(deps: ServiceDeps) {
       };
     },
     /** Fails if no time stamp server is configured. */
-    async configure({ everyMinutes }: { everyMinutes: number | null }, by: Actor) {
+    async configure({ everyMinutes }: { everyMinutes: number | null }, actor: Actor) {
       if (everyMinutes !== null && timeStamps.servers.length === 0)
         throw new AdminRefusal('not-allowed', 'audit.noTimeStampServer');
-      await recordSetting(deps, stampIntervalSetting, everyMinutes, by);
+      await recordSetting(deps, stampIntervalSetting, everyMinutes, actor);
     },
   };
 }

@@ -67,5 +67,5 @@ async function stampHead(deps: StampingDeps): Promise<StampCommand> {
     failures.push(`${new URL(server.url).host}: ${result.reason}`);
   }
   const reason = failures.join('; ') || 'there is no time stamp server';
-  return { type: 'RecordCheckpointStampFailure', why: reason, at: deps.nowMs() };
+  return { type: 'RecordCheckpointStampFailure', reason, at: deps.nowMs() };
 }

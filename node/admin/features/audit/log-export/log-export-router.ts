@@ -1,16 +1,16 @@
 /** Event log export for the admin UI. A procedure authorises and records it; the file is a separate download. */
 import { z } from 'zod';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
-import { optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
+import { optionalReason, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 
 export const logExportRouter = router({
-  begin: read({
+  begin: queryProcedure({
     access: 'log',
     scope: 'gateway',
-    past: false,
+    supportsPastView: false,
     discloses: dataExport(),
     dangerous: true, // The log includes every operator's password hash.
-    costly: true,
+    expensive: true,
   })
     .input(z.strictObject({ reason: optionalReason }))
     .mutation(({ ctx }) => ctx.services.logExport.begin()),

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { EVENT_CATEGORIES } from '#node/admin/audit/event-category.ts';
-import { organisationName, read, router } from '#node/admin/server/api/trpc.ts';
+import { organisationName, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { ENTITY_KINDS } from './audit-types.ts';
 
 const optionalTimeMs = z.number().int().nonnegative().nullable().default(null);
@@ -14,19 +14,37 @@ export const auditRouter = router({
    * Loads a past view, and lists in `answers` the procedures that support it. Access to this procedure grants
    * access to past views.
    */
-  moment: read({ access: 'log', scope: 'organisation', past: 'ignored', discloses: 'nothing' })
+  moment: queryProcedure({
+    access: 'log',
+    scope: 'organisation',
+    supportsPastView: 'ignored',
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ at: pointInTime }))
     .query(async ({ ctx, input }) => {
       const view = await ctx.services.past.loadMoment(input.at);
-      const supportedProcedures = ctx.access.procedures.filter(({ past }) => past).map(({ name }) => name);
+      const supportedProcedures = ctx.access.procedures
+        .filter(({ supportsPastView }) => supportsPastView)
+        .map(({ name }) => name);
       return view.state === 'ready' ? { ...view, answers: supportedProcedures } : view;
     }),
 
-  difference: read({ access: 'log', scope: 'gateway', past: 'ignored', discloses: 'nothing', costly: true })
+  difference: queryProcedure({
+    access: 'log',
+    scope: 'gateway',
+    supportsPastView: 'ignored',
+    discloses: 'nothing',
+    expensive: true,
+  })
     .input(z.strictObject({ from: pointInTime, to: pointInTime.default('now') }))
     .query(({ ctx, input }) => ctx.services.past.difference(input.from, input.to)),
 
-  history: read({ access: 'log', scope: 'organisation', past: true, discloses: 'nothing' })
+  history: queryProcedure({
+    access: 'log',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(
       z.strictObject({
         of: z.enum(ENTITY_KINDS),
@@ -36,7 +54,12 @@ export const auditRouter = router({
     )
     .query(({ ctx, input }) => ctx.services.audit.history(input)),
 
-  events: read({ access: 'log', scope: 'organisation', past: true, discloses: 'nothing' })
+  events: queryProcedure({
+    access: 'log',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(
       z.strictObject({
         before: z

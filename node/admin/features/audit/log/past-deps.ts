@@ -24,7 +24,7 @@ export function createPastDeps<Sources extends ServiceDeps>(
     layout: dataLayout(join(currentDeps.layout.root, NONEXISTENT_FOLDER)),
     ledger: stubExcept(truncateLedger(currentDeps.ledger, models.position)),
     models,
-    past: { atMs, currentModels: currentDeps.models },
+    pastView: { atMs, currentModels: currentDeps.models },
   };
   const stubs = Object.fromEntries(Object.keys(currentDeps).map((name) => [name, stubExcept({})]));
   return { ...stubs, ...allowed, nowMs: () => atMs, validate: OFFLINE_VALIDATOR } as unknown as Sources;

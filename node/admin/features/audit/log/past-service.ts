@@ -7,8 +7,13 @@
 import { stringify } from 'yaml';
 import { categorizeEvent } from '#node/admin/audit/event-category.ts';
 import { LogFold } from '#node/admin/audit/log-fold.ts';
-import { formatMoment, type Moment, MomentError, parseMoment } from '#node/admin/audit/moment.ts';
 import { type Changes, getChangesBetween } from '#node/admin/audit/past-state.ts';
+import {
+  formatPointInTime,
+  type PointInTime,
+  PointInTimeError,
+  parsePointInTime,
+} from '#node/admin/audit/point-in-time.ts';
 import type { ChangeRow } from '#node/admin/audit/row-causes.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
@@ -54,7 +59,7 @@ export interface Difference {
 }
 
 /**
- * Views of the gateway at past points in time, in the syntax of `node/admin/audit/moment.ts`. A point that is not in
+ * Views of the gateway at past points in time, in the syntax of `node/admin/audit/point-in-time.ts`. A point that is not in
  * the event log is rejected as `unknown`.
  */
 export interface PastService {
@@ -142,25 +147,25 @@ export function createPastService(
   /** Only a point in the past can be cached, and only until the next redaction. */
   const cacheKey = async (moment: string): Promise<string> =>
     `${await deps.ledger.lastRedaction()} ${moment}`;
-  const isPast = (moment: Moment): moment is NonNullable<Moment> =>
+  const isPast = (moment: PointInTime): moment is NonNullable<PointInTime> =>
     moment !== null && (moment.atMs ?? 0) < deps.nowMs();
 
   async function createViewTask(at: string): Promise<[key: string, FoldTask<LoadedView>]> {
-    const moment = parseMoment(at);
-    if (!isPast(moment)) throw new MomentError('it is not in the past');
+    const moment = parsePointInTime(at);
+    if (!isPast(moment)) throw new PointInTimeError('it is not in the past');
     const task = createFoldTask(deps, async (fold, discardCertificateFile) => {
       await fold.advanceTo(moment);
-      if (fold.atMs === null) throw new MomentError('the event log begins later');
+      if (fold.atMs === null) throw new PointInTimeError('the event log begins later');
       const atMs = moment.atMs ?? fold.atMs;
       const view = build(fold.models, atMs);
       const dispose = (): Promise<void> => view.stop().finally(discardCertificateFile);
       return { value: { position: String(fold.models.position), atMs, view }, dispose };
     });
-    return [await cacheKey(formatMoment(moment)), task];
+    return [await cacheKey(formatPointInTime(moment)), task];
   }
 
-  async function resolveMoment(text: string): Promise<Moment> {
-    const moment = parseMoment(text);
+  async function resolveMoment(text: string): Promise<PointInTime> {
+    const moment = parsePointInTime(text);
     return isPast(moment) ? moment : { position: (await deps.ledger.head()).position };
   }
 
@@ -186,9 +191,9 @@ export function createPastService(
           discardCertificateFile();
           return { value, dispose: async () => {} };
         });
-        const until = formatMoment(to);
+        const until = formatPointInTime(to);
         const result = await differences.peek(
-          await cacheKey(`${formatMoment(from)} ${until}`),
+          await cacheKey(`${formatPointInTime(from)} ${until}`),
           compare,
           PROGRESS_AFTER_MS,
         );
@@ -221,7 +226,7 @@ async function withRefusals<T>(run: () => Promise<T>): Promise<T> {
   try {
     return await run();
   } catch (error) {
-    if (error instanceof MomentError)
+    if (error instanceof PointInTimeError)
       throw new AdminRefusal('no-such-moment', 'audit.invalidMoment', { detail: error.message });
     throw toRefusal(error as Error);
   }

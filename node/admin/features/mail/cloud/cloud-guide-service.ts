@@ -14,7 +14,7 @@ import {
 import { exchangeUndoScript } from '#domain/mail/cloud-setup/exchange-undo.ts';
 import { type GoogleStep, googleSteps } from '#domain/mail/cloud-setup/google-steps.ts';
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+import type { MessageTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import { uniqueHostnames } from '#node/admin/features/system/endpoints/gateway-endpoints.ts';
 import {
   type GatewaysDeps,
@@ -142,7 +142,7 @@ export function createCloudGuideService(deps: GuideDeps) {
         mx,
         onlyFromGateway,
         tokens: secrets,
-        relays: outboundRoute === 'tenant',
+        usesRelay: outboundRoute === 'tenant',
       });
     },
     /** `address` is the sender for `out` and the recipient for `in`. */
@@ -161,7 +161,7 @@ export function createCloudGuideService(deps: GuideDeps) {
       const results = await Promise.all(rows.map(({ spoolId }) => traces.get(spoolId)));
       const messages = results.flatMap(({ mail }) => mail ?? []);
       // A message from another internal server says nothing about this route.
-      const isOnThisRoute = ({ session }: MailTrace): boolean =>
+      const isOnThisRoute = ({ session }: MessageTrace): boolean =>
         test === 'in' || session?.zone !== 'inside' || session.cloud === name;
       return evaluateTestMessage(test, messages.filter(isOnThisRoute));
     },

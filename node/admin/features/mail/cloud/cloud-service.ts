@@ -18,12 +18,12 @@ import {
 import type { CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
 import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { openPassword, sealPassword } from '#node/admin/server/api/server-passwords.ts';
+import { sealPassword, unsealPassword } from '#node/admin/server/api/server-passwords.ts';
 import {
   perform,
   type ServiceDeps,
   throwRefusal,
-  type Undated,
+  type WithOptionalTime,
 } from '#node/admin/server/api/service-deps.ts';
 import type { NamedCloudServer } from '#projections/cloud-servers.ts';
 import { createCloudTests, requireCloudServer } from './cloud-tests.ts';
@@ -112,44 +112,53 @@ export function createCloudService(deps: ServiceDeps, queryGateways: QueryGatewa
     throw new AdminRefusal('not-allowed', 'input.passwordMissing');
   }
 
-  const runCommand = async (name: string, command: Undated<CloudServerCommand>, by: Actor): Promise<void> => {
-    await perform(deps, cloudServerDecider, cloudServerStream(name), command, by);
+  const runCommand = async (
+    name: string,
+    command: WithOptionalTime<CloudServerCommand>,
+    actor: Actor,
+  ): Promise<void> => {
+    await perform(deps, cloudServerDecider, cloudServerStream(name), command, actor);
   };
 
   return {
     ...createCloudTests(deps, queryGateways),
     list: async (): Promise<readonly CloudServerRow[]> => models.cloudServers.all().map(toCloudServerRow),
     /** The password of `user` is in plaintext. In `change`, an empty password keeps the current one. */
-    async add({ name, settings }: { name: string; settings: CloudSettings }, by: Actor) {
+    async add({ name, settings }: { name: string; settings: CloudSettings }, actor: Actor) {
       const entries = TOKEN_USES.map(async (use) => [use, await generateSecret()] as const);
       const secrets = Object.fromEntries(await Promise.all(entries)) as Record<TokenUse, CloudToken>;
       const sealedSettings = await withSealedPassword(settings, null);
-      await runCommand(name, { type: 'AddCloudServer', name, settings: sealedSettings, words: secrets }, by);
+      await runCommand(
+        name,
+        { type: 'AddCloudServer', name, settings: sealedSettings, words: secrets },
+        actor,
+      );
     },
-    async change({ name, settings }: { name: string; settings: CloudSettings }, by: Actor) {
+    async change({ name, settings }: { name: string; settings: CloudSettings }, actor: Actor) {
       const sealedSettings = await withSealedPassword(settings, requireCloudServer(models, name).settings);
-      await runCommand(name, { type: 'ChangeCloudServer', settings: sealedSettings }, by);
+      await runCommand(name, { type: 'ChangeCloudServer', settings: sealedSettings }, actor);
     },
-    remove: ({ name }: { name: string }, by: Actor) => runCommand(name, { type: 'RemoveCloudServer' }, by),
+    remove: ({ name }: { name: string }, actor: Actor) =>
+      runCommand(name, { type: 'RemoveCloudServer' }, actor),
     /** The previous secret stays valid until it is dropped, which leaves time to update the rules in the cloud service. */
-    rotateSecret: async ({ name, use }: { name: string; use: TokenUse }, by: Actor) =>
-      runCommand(name, { type: 'RotateCloudToken', use, word: await generateSecret() }, by),
-    dropOldSecret: ({ name, use }: { name: string; use: TokenUse }, by: Actor) =>
-      runCommand(name, { type: 'DropOldCloudToken', use }, by),
+    rotateSecret: async ({ name, use }: { name: string; use: TokenUse }, actor: Actor) =>
+      runCommand(name, { type: 'RotateCloudToken', use, word: await generateSecret() }, actor),
+    dropOldSecret: ({ name, use }: { name: string; use: TokenUse }, actor: Actor) =>
+      runCommand(name, { type: 'DropOldCloudToken', use }, actor),
     /** `pem`: certificate, chain and private key. */
-    async setCertificate({ name, pem }: { name: string; pem: string }, by: Actor) {
+    async setCertificate({ name, pem }: { name: string; pem: string }, actor: Actor) {
       const identity = readIdentity(pem);
       const certificate = { ...identity, key: await sealSecret(identity.key) };
-      await runCommand(name, { type: 'SetCloudCertificate', certificate }, by);
+      await runCommand(name, { type: 'SetCloudCertificate', certificate }, actor);
     },
-    setReturnRoute: ({ name, on }: { name: string; on: boolean }, by: Actor) =>
-      runCommand(name, { type: 'SwitchCloudReturn', on }, by),
+    setReturnRoute: ({ name, on }: { name: string; on: boolean }, actor: Actor) =>
+      runCommand(name, { type: 'SetCloudReturnEnabled', on }, actor),
     /** The current secrets, in plaintext. */
     async getSecrets({ name }: { name: string }): Promise<Readonly<Record<TokenUse, string>>> {
       const { words } = requireCloudServer(models, name);
       const entries = TOKEN_USES.map(async (use) => {
         const secret = words[use]?.now;
-        return [use, secret ? await openPassword(keys, secret.sealed).catch(throwRefusal) : ''] as const;
+        return [use, secret ? await unsealPassword(keys, secret.sealed).catch(throwRefusal) : ''] as const;
       });
       return Object.fromEntries(await Promise.all(entries)) as Record<TokenUse, string>;
     },

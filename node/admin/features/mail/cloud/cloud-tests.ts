@@ -111,7 +111,7 @@ export function createCloudTests(deps: ServiceDeps, queryGateways: QueryGateways
     });
     const queue = createQueueWriter(layout);
     try {
-      await queue.write([{ header, pieces: message }]);
+      await queue.write([{ header, chunks: message }]);
     } finally {
       await queue.close();
     }
@@ -134,17 +134,17 @@ export function createCloudTests(deps: ServiceDeps, queryGateways: QueryGateways
 
   return {
     /** Sends a message with a null sender over the return route, and records a pass if the cloud service accepts it. */
-    async sendBounce(request: BounceTestRequest, by: Actor): Promise<BounceTestResult> {
+    async sendBounce(request: BounceTestRequest, actor: Actor): Promise<BounceTestResult> {
       const { name, test } = request;
       const header = await enqueueTest(name, validateAddress(request));
       const result = await waitForReply(header);
       if (result?.taken) {
         const command = { type: 'PassCloudTest', test, at: Date.now() } as const;
-        await perform(deps, cloudServerDecider, cloudServerStream(name), command, by);
+        await perform(deps, cloudServerDecider, cloudServerStream(name), command, actor);
         return result;
       }
       const reason = 'the cloud route test has ended';
-      const removal = { command: 'delete', queueId: header.queueId, by: by.actor, reason } as const;
+      const removal = { command: 'delete', queueId: header.queueId, by: actor.actor, reason } as const;
       submitQueueCommand(layout, removal, Date.now());
       const failure = result ?? { taken: false, host: '', answer: 'no response within a minute' };
       return { ...failure, hint: findReplyHint(failure.answer) };

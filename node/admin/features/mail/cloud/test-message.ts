@@ -1,6 +1,6 @@
 /** Derives the outcome of a test message between a cloud service and the gateway from its trace. Pure. */
 import { findReplyHint, type ReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
-import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+import type { MessageTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 
 /** `out`: sent from a mailbox in the cloud service. `in`: sent to one. */
 export const TEST_DIRECTIONS = ['out', 'in'] as const;
@@ -38,7 +38,10 @@ const NOT_FOUND: TestMessageResult = {
 };
 
 /** `messages` are all that match the test, newest first. */
-export function evaluateTestMessage(test: TestDirection, messages: readonly MailTrace[]): TestMessageResult {
+export function evaluateTestMessage(
+  test: TestDirection,
+  messages: readonly MessageTrace[],
+): TestMessageResult {
   const [newest] = messages;
   if (!newest) return NOT_FOUND;
   const copies = newest.decision?.recipients.flatMap((item) => item.copies) ?? [];
@@ -59,11 +62,11 @@ export function evaluateTestMessage(test: TestDirection, messages: readonly Mail
 
 function deriveTestState(
   test: TestDirection,
-  newest: MailTrace,
-  messages: readonly MailTrace[],
+  newest: MessageTrace,
+  messages: readonly MessageTrace[],
   lastOutcome: string | undefined,
 ): TestState {
-  const hasSameMessageId = ({ messageId }: MailTrace): boolean =>
+  const hasSameMessageId = ({ messageId }: MessageTrace): boolean =>
     messageId !== '' && messageId === newest.messageId;
   if (messages.filter(hasSameMessageId).length > 1) return 'again';
   if (test === 'out' && newest.session?.zone !== 'inside') return 'not-proven';

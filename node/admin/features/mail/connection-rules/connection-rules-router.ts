@@ -4,12 +4,12 @@ import { z } from 'zod';
 import { receiveLimitsSchema } from '#domain/mail/connection-rules/receive-limits.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
-  read,
+  queryProcedure,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { rulesExposure } from './rules-exposure.ts';
 
@@ -19,16 +19,19 @@ const { shape } = receiveLimitsSchema;
 const ip = z.union([z.ipv4(), z.ipv6()], 'an IP address');
 
 export const connectionRulesRouter = router({
-  state: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.connectionRules.state(),
-  ),
+  state: queryProcedure({
+    access: 'mail-flow',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.connectionRules.state()),
 
-  setRules: change({
+  setRules: mutationProcedure({
     access: 'mail-flow',
     scope: 'gateway',
     discloses: 'nothing',
     storesResponse: true,
-    exposes: rulesExposure,
+    sensitiveAction: rulesExposure,
   })
     .input(
       z.strictObject({
@@ -42,7 +45,7 @@ export const connectionRulesRouter = router({
     )
     .mutation(forwardTo((services) => services.connectionRules.setRules)),
 
-  setLimits: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+  setLimits: mutationProcedure({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
         limits: z.strictObject({
@@ -62,15 +65,20 @@ export const connectionRulesRouter = router({
       ctx.services.connectionRules.setLimits(input.limits, actorFromContext(ctx, input.reason)),
     ),
 
-  explain: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' })
+  explain: queryProcedure({
+    access: 'mail-flow',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(
       z.strictObject({
         peer: ip,
-        listener: line(200).optional(),
+        listener: singleLineString(200).optional(),
         localAddress: ip.optional(),
         localPort: z.number().int().min(1).max(65_535).optional(),
-        sender: line(320).optional(),
-        recipient: line(320).optional(),
+        sender: singleLineString(320).optional(),
+        recipient: singleLineString(320).optional(),
         isSecure: z.boolean().optional(),
         source: source.optional(),
       }),
@@ -78,7 +86,10 @@ export const connectionRulesRouter = router({
     .mutation(({ ctx, input }) => ctx.services.connectionRules.explain(input)),
 
   /** This gateway's recent rejections. */
-  refused: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.services.connectionRules.listRejections(),
-  ),
+  refused: queryProcedure({
+    access: 'mail-flow',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.connectionRules.listRejections()),
 });

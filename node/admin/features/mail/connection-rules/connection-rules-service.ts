@@ -185,7 +185,7 @@ async function findAffectedMessages(
         record && endpoint && findRule({ peer: record.peer, listener: record.listener, ...endpoint });
       if (!match) continue;
       const rejection: Rejection | null =
-        match.connection ??
+        match.connectRejection ??
         (match.rule.tls === 'required' && !record.tls ? POLICY_REJECTIONS.tlsRequired : null) ??
         match.checkSender(record.sender) ??
         record.recipients.map((address) => match.checkRecipient(address)).find((item) => item !== null) ??
@@ -266,7 +266,7 @@ export function createConnectionRulesService(deps: ServiceDeps) {
         listeners: listeners.map(({ name, zone }) => ({ name, zone })),
       };
     },
-    async setRules(change: ConnectionRulesChange, by: Actor): Promise<ConnectionRulesChangeResult> {
+    async setRules(change: ConnectionRulesChange, actor: Actor): Promise<ConnectionRulesChangeResult> {
       const {
         source,
         version = models.connectionPolicy.version,
@@ -288,19 +288,22 @@ export function createConnectionRulesService(deps: ServiceDeps) {
       const findRule = compileRules(rules, createPeerMatcher);
       const affected = force
         ? []
-        : await findAffectedMessages(layout.trace, findRule, listenerEndpoint, by.atMs - LOOKBACK_MS);
+        : await findAffectedMessages(layout.trace, findRule, listenerEndpoint, actor.atMs - LOOKBACK_MS);
       if (dryRun || affected.length > 0) return { done: false, problems, missed: affected };
       const command = { type: 'SetConnectionRules', rules, version } as const;
-      await perform(deps, connectionPolicyDecider, CONNECTION_POLICY_STREAM, command, by);
+      await perform(deps, connectionPolicyDecider, CONNECTION_POLICY_STREAM, command, actor);
       return { done: true, problems, missed: affected };
     },
     /** Null resets a limit to the value in `sealgate.yaml`; omitted limits are unchanged. */
-    async setLimits(change: { readonly [K in LimitName]?: ReceiveLimits[K] | null | undefined }, by: Actor) {
+    async setLimits(
+      change: { readonly [K in LimitName]?: ReceiveLimits[K] | null | undefined },
+      actor: Actor,
+    ) {
       const merged = { ...models.connectionPolicy.limits, ...change };
       const overrides = Object.entries(merged).filter(([, value]) => value !== null && value !== undefined);
       const limits = receiveLimitsSchema.parse(Object.fromEntries(overrides));
       const command = { type: 'SetReceiveLimits', limits } as const;
-      await perform(deps, connectionPolicyDecider, CONNECTION_POLICY_STREAM, command, by);
+      await perform(deps, connectionPolicyDecider, CONNECTION_POLICY_STREAM, command, actor);
     },
     async explain(query: ConnectionQuery): Promise<readonly ConnectionVerdict[]> {
       const { peer, listener, source, sender, recipient, isSecure, localAddress, localPort } = query;

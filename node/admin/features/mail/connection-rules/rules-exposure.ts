@@ -1,6 +1,6 @@
 /** A rule with `xclient` lets a client pose as another one, including an internal one. Other rules only restrict. */
 import type { ConnectionRule } from '#domain/mail/connection-rules/connection-rule.ts';
-import { exposure } from '#node/admin/server/api/exposure.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { parseRulesYaml } from './connection-rules-service.ts';
 
 /** The first matching rule applies, so earlier rules also decide who gets `xclient`. */
@@ -13,10 +13,10 @@ function parseXclientRules({ source }: { source: string }) {
   return takeThroughLastXclientRule('rules' in parsed ? parsed.rules : []);
 }
 
-export const rulesExposure = exposure<{ source: string; dryRun?: boolean }>('change-mail-flow', {
+export const rulesExposure = defineExposure<{ source: string; dryRun?: boolean }>('change-mail-flow', {
   when: (change) => !change.dryRun && parseXclientRules(change).rules.length > 0,
   approvalScope: parseXclientRules,
   before: async (_, { connectionRules }) => takeThroughLastXclientRule((await connectionRules.state()).rules),
-  harmless: [],
-  mustRepeat: true,
+  exemptPaths: [],
+  requiresResubmit: true,
 });

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
-import { change, read, router } from '#node/admin/server/api/trpc.ts';
+import { mutationProcedure, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import type { MailboxService } from './mailbox-service.ts';
 import { SAMPLE_KINDS } from './sample-messages.ts';
 
@@ -18,14 +18,22 @@ function requireMailbox(ctx: AdminContext): MailboxService {
 }
 
 export const mailboxRouter = router({
-  list: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    requireMailbox(ctx).list(),
-  ),
-  get: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' })
+  list: queryProcedure({
+    access: 'system',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => requireMailbox(ctx).list()),
+  get: queryProcedure({ access: 'system', scope: 'gateway', supportsPastView: false, discloses: 'nothing' })
     .input(z.strictObject({ id }))
     .query(({ ctx, input }) => requireMailbox(ctx).get(input.id)),
   /** An attachment, counted from 0, or else the whole message. */
-  download: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' })
+  download: queryProcedure({
+    access: 'system',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ id, attachment: z.number().int().min(0).optional() }))
     .query(async ({ ctx, input }) => {
       const { name, content } = await requireMailbox(ctx).getFile(input.id, input.attachment);
@@ -36,16 +44,16 @@ export const mailboxRouter = router({
         base64: Buffer.from(content).toString('base64'),
       };
     }),
-  sendSample: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+  sendSample: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ technology: z.enum(SAMPLE_KINDS) }))
     .mutation(async ({ ctx, input }) => {
       await requireMailbox(ctx).sendSample(input);
     }),
   /** Like `sendSample`, but returns what became of the message. */
-  runSample: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+  runSample: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ technology: z.enum(SAMPLE_KINDS) }))
     .mutation(({ ctx, input }) => requireMailbox(ctx).sendSample(input)),
-  send: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+  send: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
         from: address,
@@ -57,10 +65,10 @@ export const mailboxRouter = router({
     )
     .mutation(({ ctx, input }) => requireMailbox(ctx).send(input)),
   /** Has the demo recipient send an encrypted reply. */
-  answerEncrypted: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+  answerEncrypted: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ id }))
     .mutation(({ ctx, input }) => requireMailbox(ctx).replyEncrypted(input)),
-  clear: change({ access: 'system', scope: 'gateway', discloses: 'nothing' }).mutation(({ ctx }) =>
+  clear: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' }).mutation(({ ctx }) =>
     requireMailbox(ctx).clear(),
   ),
 });

@@ -161,7 +161,7 @@ export function createMailboxService(deps: DemoDeps) {
 function keysKnownToRecipient({ models }: ServiceDeps, { sender }: StoredMessage): PartnerTrustStore {
   const keys = sender === null ? [] : models.ownKeys.listByAddress(sender);
   return {
-    authorities: [...models.authorities.authorities()].map((authority) => fromBase64Url(authority.facts.der)),
+    caCertificates: [...models.cas.listActive()].map((authority) => fromBase64Url(authority.facts.der)),
     openPgpKeys: keys
       .filter((key) => key.facts.technology === 'openpgp' && key.status === 'active')
       .map((key) => fromBase64Url(key.facts.publicKey)),
@@ -189,7 +189,7 @@ function toMailboxMessage(
   raw: Uint8Array,
 ): Omit<MailboxMessage, 'reading' | 'spoolId' | 'pdfPassword'> {
   const parsed = parseMime(toOctets(raw));
-  const report = parsed.kind === 'continue' ? firstValue(parsed.mail.header, 'x-sealgate-report') : null;
+  const report = parsed.kind === 'continue' ? firstValue(parsed.value.header, 'x-sealgate-report') : null;
   const hasKeys = /^(?:smime|openpgp)-/.test(message.protection);
   return {
     ...toMailboxRow(message),

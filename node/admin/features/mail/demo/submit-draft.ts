@@ -1,7 +1,7 @@
 /** Submits messages to the gateway's own listeners by SMTP, as a mail server would, and reports their outcomes. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { RecipientOutcome } from '#node/admin/features/mail/messages/trace-model.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -39,7 +39,7 @@ export interface DemoDeps extends ServiceDeps {
 export async function submitDraft(deps: DemoDeps, draft: Draft): Promise<SentMessage> {
   const { default: MailComposer } = await import('nodemailer/lib/mail-composer/index.js'); // Loaded only in demo mode.
   const { from, to, subject, text, attachment } = draft;
-  const messageId = `<${randomUUID()}@${domainOf(from.address)}>`;
+  const messageId = `<${randomUUID()}@${getDomain(from.address)}>`;
   const attachments = attachment ? [{ filename: attachment.name, content: attachment.content }] : [];
   const raw = await new MailComposer({ from, to: [...to], subject, text, messageId, attachments })
     .compile()

@@ -2,34 +2,42 @@
 
 import { z } from 'zod';
 import { deviceSettingsSchema } from '#domain/mail/devices/device.ts';
-import { exposure } from '#node/admin/server/api/exposure.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import {
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
-  read,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 
 const PEM_CHARS_MAX = 50_000;
 const GRACE_HOURS_MAX = 90 * 24;
 
-const name = line(40);
+const name = singleLineString(40);
 const pem = z.string().trim().min(1).max(PEM_CHARS_MAX);
 const certificate = z.union([
-  z.strictObject({ by: z.literal('fingerprint'), sha256: line(100) }),
-  z.strictObject({ by: z.literal('name'), name: line(253), authority: pem }),
+  z.strictObject({ by: z.literal('fingerprint'), sha256: singleLineString(100) }),
+  z.strictObject({ by: z.literal('name'), name: singleLineString(253), authority: pem }),
 ]);
 
 export const devicesRouter = router({
-  list: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.devices.state(),
-  ),
+  list: queryProcedure({
+    access: 'mail-flow',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.devices.state()),
 
-  add: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing', exposes: 'change-mail-flow' })
+  add: mutationProcedure({
+    access: 'mail-flow',
+    scope: 'gateway',
+    discloses: 'nothing',
+    sensitiveAction: 'change-mail-flow',
+  })
     .input(
       z.strictObject({
         name: nameInput('punctuation'),
@@ -38,25 +46,25 @@ export const devicesRouter = router({
       }),
     )
     .mutation(forwardTo((services) => services.devices.add)),
-  change: change({
+  change: mutationProcedure({
     access: 'mail-flow',
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: exposure<{ name: string }>('change-mail-flow', {
+    sensitiveAction: defineExposure<{ name: string }>('change-mail-flow', {
       before: async ({ name }, { devices }) => ({
         settings: (await devices.state()).devices.find((device) => device.name === name)?.settings,
       }),
-      harmless: ['settings.note', 'settings.mailsPerHour'],
+      exemptPaths: ['settings.note', 'settings.mailsPerHour'],
     }),
   })
     .input(z.strictObject({ name, settings: deviceSettingsSchema, reason: optionalReason }))
     .mutation(forwardTo((services) => services.devices.change)),
-  newPassword: change({
+  newPassword: mutationProcedure({
     access: 'mail-flow',
     scope: 'gateway',
     discloses: { recordedAs: 'DevicePasswordSet' },
     dangerous: true,
-    exposes: 'change-mail-flow',
+    sensitiveAction: 'change-mail-flow',
   })
     .input(
       z.strictObject({
@@ -67,46 +75,53 @@ export const devicesRouter = router({
       }),
     )
     .mutation(forwardTo((services) => services.devices.resetPassword)),
-  dropPasswords: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+  dropPasswords: mutationProcedure({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))
     .mutation(forwardTo((services) => services.devices.dropPasswords)),
-  issueCertificate: change({
+  issueCertificate: mutationProcedure({
     access: 'mail-flow',
     scope: 'gateway',
     discloses: { recordedAs: 'CertificateIssued' },
     dangerous: true,
-    exposes: 'change-mail-flow',
+    sensitiveAction: 'change-mail-flow',
   })
     .input(z.strictObject({ name, reason: optionalReason }))
     .mutation(forwardTo((services) => services.devices.issueCertificate)),
-  trustCertificate: change({
+  trustCertificate: mutationProcedure({
     access: 'mail-flow',
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: 'change-mail-flow',
+    sensitiveAction: 'change-mail-flow',
   })
     .input(z.strictObject({ name, certificate: pem, reason: optionalReason }))
     .mutation(forwardTo((services) => services.devices.trustCertificate)),
-  trustName: change({
+  trustName: mutationProcedure({
     access: 'mail-flow',
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: 'change-mail-flow',
+    sensitiveAction: 'change-mail-flow',
   })
-    .input(z.strictObject({ name, host: line(253), authority: pem.nullable(), reason: optionalReason }))
+    .input(
+      z.strictObject({
+        name,
+        host: singleLineString(253),
+        authority: pem.nullable(),
+        reason: optionalReason,
+      }),
+    )
     .mutation(forwardTo((services) => services.devices.trustName)),
-  distrust: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+  distrust: mutationProcedure({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, certificate, reason }))
     .mutation(forwardTo((services) => services.devices.distrust)),
-  switch: change({
+  switch: mutationProcedure({
     access: 'mail-flow',
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: exposure<{ on: boolean }>('change-mail-flow', { when: ({ on }) => on }),
+    sensitiveAction: defineExposure<{ on: boolean }>('change-mail-flow', { when: ({ on }) => on }),
   })
     .input(z.strictObject({ name, on: z.boolean(), reason }))
     .mutation(forwardTo((services) => services.devices.setEnabled)),
-  remove: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
+  remove: mutationProcedure({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))
     .mutation(forwardTo((services) => services.devices.remove)),
 });

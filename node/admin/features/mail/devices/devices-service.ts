@@ -15,7 +15,7 @@ import {
   perform,
   type ServiceDeps,
   throwRefusal,
-  type Undated,
+  type WithOptionalTime,
 } from '#node/admin/server/api/service-deps.ts';
 import { deviceActivityPath } from '#node/mail/receive/devices/device-access.ts';
 import { type DeviceActivity, parseDeviceActivity } from '#node/mail/receive/devices/device-activity.ts';
@@ -60,8 +60,12 @@ const PASSWORD_GROUPS = 5; // 99 bits. Many printers accept at most 32 character
 
 export function createDevicesService(deps: ServiceDeps) {
   const { models, settings, layout, ledger, keys } = deps;
-  const runCommand = async (name: string, command: Undated<DeviceCommand>, by: Actor): Promise<void> => {
-    await perform(deps, deviceDecider, deviceStream(name), command, by);
+  const runCommand = async (
+    name: string,
+    command: WithOptionalTime<DeviceCommand>,
+    actor: Actor,
+  ): Promise<void> => {
+    await perform(deps, deviceDecider, deviceStream(name), command, actor);
   };
   const requireDevice = (name: string) => {
     const device = models.devices.get(name);
@@ -92,55 +96,55 @@ export function createDevicesService(deps: ServiceDeps) {
           : null,
       };
     },
-    add: async ({ name, settings: requested }: { name: string; settings: DeviceSettings }, by: Actor) =>
-      runCommand(name, { type: 'AddDevice', name, settings: validatePeerRanges(requested) }, by),
-    change: async ({ name, settings: requested }: { name: string; settings: DeviceSettings }, by: Actor) =>
-      runCommand(name, { type: 'ChangeDevice', settings: validatePeerRanges(requested) }, by),
+    add: async ({ name, settings: requested }: { name: string; settings: DeviceSettings }, actor: Actor) =>
+      runCommand(name, { type: 'AddDevice', name, settings: validatePeerRanges(requested) }, actor),
+    change: async ({ name, settings: requested }: { name: string; settings: DeviceSettings }, actor: Actor) =>
+      runCommand(name, { type: 'ChangeDevice', settings: validatePeerRanges(requested) }, actor),
     /** The current password stays valid for a grace period of `oldForHours`; 0 revokes it immediately. */
     async resetPassword(
       { name, oldForHours: graceHours }: { name: string; oldForHours: number },
-      by: Actor,
+      actor: Actor,
     ): Promise<{ password: string }> {
       const [current] = requireDevice(name).passwords;
       const password = generateReadablePassword(PASSWORD_GROUPS);
       const verifier = await createVerifier(password, current?.verifier ?? null);
-      const oldUntilMs = graceHours === 0 ? null : by.atMs + graceHours * HOUR_MS;
-      await runCommand(name, { type: 'SetDevicePassword', verifier, oldUntilMs }, by);
+      const oldUntilMs = graceHours === 0 ? null : actor.atMs + graceHours * HOUR_MS;
+      await runCommand(name, { type: 'SetDevicePassword', verifier, oldUntilMs }, actor);
       return { password };
     },
-    dropPasswords: ({ name }: { name: string }, by: Actor) =>
-      runCommand(name, { type: 'DropDevicePasswords' }, by),
+    dropPasswords: ({ name }: { name: string }, actor: Actor) =>
+      runCommand(name, { type: 'DropDevicePasswords' }, actor),
     /** Issues a certificate from our own CA. Previously trusted certificates stay valid. */
-    async issueCertificate({ name }: { name: string }, by: Actor): Promise<NewIdentity> {
+    async issueCertificate({ name }: { name: string }, actor: Actor): Promise<NewIdentity> {
       const label = requireDevice(name).name.replace(/[^a-z0-9]+/g, '-');
       const host = `${label.replace(/-$/, '')}.devices.${settings.hostname}`;
-      const issued = await issueDeviceCertificate({ ledger, keys }, host, by).catch(throwRefusal);
+      const issued = await issueDeviceCertificate({ ledger, keys }, host, actor).catch(throwRefusal);
       if (!issued) throw new AdminRefusal('unavailable', 'devices.noCa');
       const { sha256, ...identity } = issued;
-      const trustActor = { ...by, requestId: `${by.requestId} trust` };
+      const trustActor = { ...actor, requestId: `${actor.requestId} trust` };
       const certificate = { by: 'fingerprint', sha256 } as const;
       await runCommand(name, { type: 'TrustDeviceCertificate', certificate }, trustActor);
       return identity;
     },
     /** `certificate` is PEM, or the SHA-256 fingerprint of the certificate or its key. */
-    trustCertificate: ({ name, certificate: input }: { name: string; certificate: string }, by: Actor) => {
+    trustCertificate: ({ name, certificate: input }: { name: string; certificate: string }, actor: Actor) => {
       const certificate = { by: 'fingerprint', sha256: toFingerprint(input) } as const;
-      return runCommand(name, { type: 'TrustDeviceCertificate', certificate }, by);
+      return runCommand(name, { type: 'TrustDeviceCertificate', certificate }, actor);
     },
     /** Trusts any certificate for this host name. `authority` is the CA in PEM format, or null for any public CA. */
     trustName: (
       { name, host, authority: caPem }: { name: string; host: string; authority: string | null },
-      by: Actor,
+      actor: Actor,
     ) => {
       const pem = caPem === null ? 'public' : parseCertificate(caPem).toString().trim();
       const certificate = { by: 'name', name: host, authority: pem } as const;
-      return runCommand(name, { type: 'TrustDeviceCertificate', certificate }, by);
+      return runCommand(name, { type: 'TrustDeviceCertificate', certificate }, actor);
     },
-    distrust: ({ name, certificate }: { name: string; certificate: DeviceCertificate }, by: Actor) =>
-      runCommand(name, { type: 'DistrustDeviceCertificate', certificate }, by),
-    setEnabled: ({ name, on }: { name: string; on: boolean }, by: Actor) =>
-      runCommand(name, { type: 'SwitchDevice', on }, by),
-    remove: ({ name }: { name: string }, by: Actor) => runCommand(name, { type: 'RemoveDevice' }, by),
+    distrust: ({ name, certificate }: { name: string; certificate: DeviceCertificate }, actor: Actor) =>
+      runCommand(name, { type: 'DistrustDeviceCertificate', certificate }, actor),
+    setEnabled: ({ name, on }: { name: string; on: boolean }, actor: Actor) =>
+      runCommand(name, { type: 'SetDeviceEnabled', on }, actor),
+    remove: ({ name }: { name: string }, actor: Actor) => runCommand(name, { type: 'RemoveDevice' }, actor),
   };
 }
 

@@ -70,7 +70,7 @@ const KEY_TYPES: readonly { algorithm: DkimKey['algorithm']; suffix: string; key
 ];
 
 interface Deps extends ServiceDeps {
-  readonly fetch: Pick<FetchPort, 'dnsRecords'>;
+  readonly fetch: Pick<FetchPort, 'resolveRecords'>;
 }
 
 export function createDkimService(deps: Deps) {
@@ -87,7 +87,12 @@ export function createDkimService(deps: Deps) {
     return Promise.all(
       keys.map(async (key): Promise<RecordLookupResult> => {
         const name = dkimName(key.selector, domain);
-        const result = await fetch.dnsRecords({ name, type: 'TXT', timeoutMs: DNS_TIMEOUT_MS, fresh: true });
+        const result = await fetch.resolveRecords({
+          name,
+          type: 'TXT',
+          timeoutMs: DNS_TIMEOUT_MS,
+          fresh: true,
+        });
         if (result.kind === 'none') return { name, found: 'missing' };
         if (result.kind !== 'ok') return { name, found: 'unknown' };
         const texts = (result.records as readonly (readonly string[])[]).map((strings) => strings.join(''));
@@ -112,11 +117,11 @@ export function createDkimService(deps: Deps) {
       };
     },
     /** Generates keys without activating them, and returns the records to publish. */
-    async create(request: { domain: string }, by: Actor): Promise<DkimKeysRow> {
+    async create(request: { domain: string }, actor: Actor): Promise<DkimKeysRow> {
       const domain = parseDomainInput(request.domain);
       if (users.findDomain(`x@${domain}`) === null) throw refusal('not-ours');
       const name = `sealgate${dkim.get(domain).length + 1}`;
-      await generateDkimKeys(deps, domain, name, by).catch(throwRefusal);
+      await generateDkimKeys(deps, domain, name, actor).catch(throwRefusal);
       await awaitReadModels(deps);
       return toKeysRow(domain, requireKeys(domain, name));
     },
@@ -124,7 +129,7 @@ export function createDkimService(deps: Deps) {
     checkRecords: async ({ domain, name }: { domain: string; name: string }) =>
       lookUpRecords(parseDomainInput(domain), requireKeys(parseDomainInput(domain), name)),
     /** Starts signing with these keys if their records are published. `unchecked` skips the check, for split-horizon DNS. */
-    async activate(request: { domain: string; name: string; unchecked?: boolean | undefined }, by: Actor) {
+    async activate(request: { domain: string; name: string; unchecked?: boolean | undefined }, actor: Actor) {
       const { name, unchecked: skipDnsCheck = false } = request;
       const domain = parseDomainInput(request.domain);
       const keys = requireKeys(domain, name);
@@ -139,48 +144,57 @@ export function createDkimService(deps: Deps) {
         );
         throw new AdminRefusal('not-allowed', 'dkim.notPublished', { problem });
       }
-      await perform(deps, dkimDecider, dkimStream(domain), { type: 'SignWithDkimKeys', name }, by);
+      await perform(deps, dkimDecider, dkimStream(domain), { type: 'SignWithDkimKeys', name }, actor);
     },
-    async deactivate({ domain }: { domain: string }, by: Actor) {
-      await perform(deps, dkimDecider, dkimStream(parseDomainInput(domain)), { type: 'StopDkimSigning' }, by);
+    async deactivate({ domain }: { domain: string }, actor: Actor) {
+      await perform(
+        deps,
+        dkimDecider,
+        dkimStream(parseDomainInput(domain)),
+        { type: 'StopDkimSigning' },
+        actor,
+      );
     },
     /** Returns the replacement records to publish. */
-    async revoke({ domain: input, name }: { domain: string; name: string }, by: Actor): Promise<DkimKeysRow> {
+    async revoke(
+      { domain: input, name }: { domain: string; name: string },
+      actor: Actor,
+    ): Promise<DkimKeysRow> {
       const domain = parseDomainInput(input);
-      await perform(deps, dkimDecider, dkimStream(domain), { type: 'RevokeDkimKeys', name }, by);
+      await perform(deps, dkimDecider, dkimStream(domain), { type: 'RevokeDkimKeys', name }, actor);
       return toKeysRow(domain, requireKeys(domain, name));
     },
-    async setChecks({ listeners, seals, sealer }: MailChecks, by: Actor) {
+    async setChecks({ listeners, seals, sealer }: MailChecks, actor: Actor) {
       const domain = sealer === null ? null : parseDomainInput(sealer);
       if (domain !== null && users.findDomain(`x@${domain}`) === null) throw refusal('not-ours');
       const listenerNames = settings.receive.listeners.map(({ name }) => name);
       if (listeners !== 'all' && !listeners.every((name) => listenerNames.includes(name))) {
         throw new AdminRefusal('unknown', 'listeners.unknown', { listeners: listenerNames });
       }
-      await recordSetting(deps, mailChecksSetting, { listeners, seals, sealer: domain }, by);
+      await recordSetting(deps, mailChecksSetting, { listeners, seals, sealer: domain }, actor);
     },
   };
 }
 
 /** Records the private keys and their DKIM use atomically. */
-async function generateDkimKeys(deps: Deps, domain: string, name: string, by: Actor): Promise<void> {
+async function generateDkimKeys(deps: Deps, domain: string, name: string, actor: Actor): Promise<void> {
   const owner = { kind: 'authority', id: `dkim-${domain}` } as const;
   const generated = await Promise.all(
     KEY_TYPES.map(async ({ algorithm, suffix, key }, index) => {
-      const { keyId, publicKey, draft } = await generateKey(deps, key, owner, 'sign', by);
+      const { keyId, publicKey, buildEvent } = await generateKey(deps, key, owner, 'sign', actor);
       const selector = `${name}${suffix}`;
       const facts: DkimKey = { algorithm, selector, keyId, publicKey: toBase64Url(publicKey) };
-      return { draft: draft(index), facts };
+      return { draft: buildEvent(index), facts };
     }),
   );
   const stream = dkimStream(domain);
   const stored = await deps.ledger.readStream(stream);
   const keys = generated.map(({ facts }) => facts);
-  const command = { type: 'MakeDkimKeys', name, keys, at: by.atMs } as const;
+  const command = { type: 'CreateDkimKeys', name, keys, at: actor.atMs } as const;
   const decision = dkimDecider.decide(command, foldStream(dkimDecider, stored));
   if (decision.kind === 'refused') throw refusal(decision.refusal);
   const events = decision.events.map((event, index) =>
-    toNewEvent(dkimDecider, stream, event, by, generated.length + index),
+    toNewEvent(dkimDecider, stream, event, actor, generated.length + index),
   );
   const drafts = [...generated.map(({ draft }) => draft), ...events];
   await appendWithRetry(deps.ledger, drafts, { stream, version: stored.length });

@@ -1,7 +1,14 @@
 /** Procedures for `sealgate decrypt`. */
 
 import { z } from 'zod';
-import { actorFromContext, change, forwardTo, line, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorFromContext,
+  forwardTo,
+  mutationProcedure,
+  reason,
+  router,
+  singleLineString,
+} from '#node/admin/server/api/trpc.ts';
 import { BATCH_MESSAGES_MAX, DIGEST_BYTES, MESSAGES_MAX } from './archive-limits.ts';
 
 const CUSTODIANS_MAX = 100; // The approver has to read the list.
@@ -10,18 +17,23 @@ const ediscovery = {
   access: 'ediscovery',
   scope: 'organisation',
   discloses: { recordedAs: 'DataExported' },
-  tokens: false,
+  allowApiTokens: false,
 } as const;
 
 const jobId = z.uuid();
 
 export const ediscoveryRouter = router({
-  begin: change({ ...ediscovery, dangerous: true, approval: 'decrypt-archive', exposes: 'decrypt-archive' })
+  begin: mutationProcedure({
+    ...ediscovery,
+    dangerous: true,
+    approval: 'decrypt-archive',
+    sensitiveAction: 'decrypt-archive',
+  })
     .input(
       z.strictObject({
-        custodians: z.array(line(320)).min(1).max(CUSTODIANS_MAX),
+        custodians: z.array(singleLineString(320)).min(1).max(CUSTODIANS_MAX),
         domainKeys: z.boolean().default(false),
-        source: line(500),
+        source: singleLineString(500),
         digests: z.string().max(Math.ceil((MESSAGES_MAX * DIGEST_BYTES) / 3) * 4),
         reason,
       }),
@@ -29,7 +41,7 @@ export const ediscoveryRouter = router({
     .mutation(forwardTo((services) => services.ediscovery.begin)),
 
   /** With `continues`, `messages` holds the beginning of one message, and the next call has more of it. */
-  decrypt: change(ediscovery)
+  decrypt: mutationProcedure(ediscovery)
     .input(
       z.strictObject({
         jobId,
@@ -39,7 +51,7 @@ export const ediscoveryRouter = router({
     )
     .mutation(({ ctx, input }) => ctx.services.ediscovery.decrypt(input, actorFromContext(ctx, ''))),
 
-  finish: change(ediscovery)
+  finish: mutationProcedure(ediscovery)
     .input(z.strictObject({ jobId }))
     .mutation(({ ctx, input }) => ctx.services.ediscovery.finish(input, actorFromContext(ctx, ''))),
 });

@@ -7,7 +7,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import { Lock } from '#domain/kernel/lock.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { recordDisclosure } from '#node/admin/audit/record-disclosure.ts';
@@ -15,7 +15,7 @@ import { withApproval } from '#node/admin/features/access/approvals/require-appr
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import { type ArchiveCalls, decryptInChunks } from '#node/mail/protect/archive/archive-calls.ts';
+import { type ArchiveClient, decryptInChunks } from '#node/mail/protect/archive/archive-calls.ts';
 import type {
   ArchivedMessageFacts,
   ArchiveJob,
@@ -48,9 +48,9 @@ export interface ArchivedMessageResult extends Omit<ArchivedMessageFacts, 'outco
 }
 
 interface Job extends Omit<ArchiveJob, 'archived'> {
-  readonly by: Actor;
+  readonly startedBy: Actor;
   /** The digest of the whole set of messages. */
-  readonly input: string;
+  readonly inputDigest: string;
   readonly digests: ReadonlySet<string>;
   readonly counts: Map<ArchivedMessageResult['outcome'], number>;
   /** The beginning of a message that is larger than one request. */
@@ -58,7 +58,7 @@ interface Job extends Omit<ArchiveJob, 'archived'> {
   usedAtMs: number;
 }
 
-export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: ArchiveCalls }) {
+export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: ArchiveClient }) {
   const jobs = new Map<string, Job>();
   const decryptLock = new Lock();
 
@@ -69,7 +69,7 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
   function requireJob(jobId: string, { actor }: Actor): Job {
     dropIdleJobs();
     const job = jobs.get(jobId);
-    if (job?.by.actor !== actor) throw new AdminRefusal('unknown', 'ediscovery.jobEnded');
+    if (job?.startedBy.actor !== actor) throw new AdminRefusal('unknown', 'ediscovery.jobEnded');
     job.usedAtMs = deps.nowMs();
     return job;
   }
@@ -99,13 +99,13 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
     return { ...facts, base64: decrypted && Buffer.from(decrypted).toString('base64') };
   }
 
-  const recordExport = (procedure: string, details: string, by: Actor): Promise<void> =>
-    recordDisclosure(deps, { type: 'DataExported', what: procedure, about: details }, by);
+  const recordExport = (procedure: string, details: string, actor: Actor): Promise<void> =>
+    recordDisclosure(deps, { type: 'DataExported', what: procedure, about: details }, actor);
 
   return {
     async begin(
       { custodians, domainKeys, source, digests: encodedDigests }: EdiscoveryRequest,
-      by: Actor,
+      actor: Actor,
     ): Promise<{ jobId: string }> {
       const digests = parseDigests(Buffer.from(encodedDigests, 'base64'));
       const findKeys = (names: readonly string[]) =>
@@ -122,20 +122,20 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
       const input = inputDigest(digests);
       const about = {
         custodians: names.join(', '),
-        ...(domainKeys && { domainKeys: [...new Set(names.map(domainOf))].join(', ') }),
+        ...(domainKeys && { domainKeys: [...new Set(names.map(getDomain))].join(', ') }),
         source,
         mails: String(digests.size),
         input,
       };
-      return withApproval(deps, { act: 'decrypt-archive', about }, by, async () => {
+      return withApproval(deps, { kind: 'decrypt-archive', about }, actor, async () => {
         const keys = `keys of ${about.custodians}${domainKeys ? ' and of their domains' : ''}`;
-        await recordExport('ediscovery.begin', `input ${input}; messages: ${digests.size}; ${keys}`, by);
+        await recordExport('ediscovery.begin', `input ${input}; messages: ${digests.size}; ${keys}`, actor);
         dropIdleJobs();
         const jobId = randomUUID();
         const [recipient = ''] = names;
         jobs.set(jobId, {
-          by,
-          input,
+          startedBy: actor,
+          inputDigest: input,
           digests,
           recipient,
           keys: findKeys(names),
@@ -150,9 +150,9 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
     /** Returns the results in order. If there are fewer than messages, the caller sends the others again. */
     async decrypt(
       { jobId, messages, continues }: { jobId: string; messages: readonly string[]; continues: boolean },
-      by: Actor,
+      actor: Actor,
     ): Promise<ArchivedMessageResult[]> {
-      const job = requireJob(jobId, by);
+      const job = requireJob(jobId, actor);
       const results: ArchivedMessageResult[] = [];
       let responseBytes = 0;
       for (const base64 of messages) {
@@ -172,13 +172,13 @@ export function createEdiscoveryService(deps: ServiceDeps & { readonly archive: 
       return results;
     },
 
-    async finish({ jobId }: { jobId: string }, by: Actor): Promise<void> {
-      const job = requireJob(jobId, by);
+    async finish({ jobId }: { jobId: string }, actor: Actor): Promise<void> {
+      const job = requireJob(jobId, actor);
       jobs.delete(jobId);
       const counts = [...job.counts].map(([outcome, count]) => `${outcome}: ${count}`);
-      await recordExport('ediscovery.finish', [`input ${job.input}`, ...counts].join('; '), {
-        ...by,
-        reason: job.by.reason,
+      await recordExport('ediscovery.finish', [`input ${job.inputDigest}`, ...counts].join('; '), {
+        ...actor,
+        reason: job.startedBy.reason,
       });
     },
   };

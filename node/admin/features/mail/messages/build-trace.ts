@@ -6,16 +6,16 @@ import { messageStatus, recipientStatus, STATE_BY_STATUS } from './message-statu
 import { collectNotices, findMissingNotice, toNoticeTrace, usableNotices } from './recipient-notices.ts';
 import type {
   MailboxEvent,
-  MailTrace,
+  MessageTrace,
   MissingNotice,
   NoticeTrace,
   RecipientOutcome,
   RecipientTrace,
 } from './trace-model.ts';
-import type { MailParts, SendRecord } from './trace-records.ts';
+import type { MessageRecords, SendRecord } from './trace-records.ts';
 
 /** Records of messages that this one triggered but that are not copies of it. */
-function findNotificationRecords({ decided, sent }: MailParts): SendRecord[] {
+function findNotificationRecords({ decided, sent }: MessageRecords): SendRecord[] {
   const copies = new Set(
     decided?.recipients.flatMap((recipient) => recipient.copies.map((copy) => copy.queueId)),
   );
@@ -23,7 +23,7 @@ function findNotificationRecords({ decided, sent }: MailParts): SendRecord[] {
   return decided ? sent.filter((record) => !copies.has(record.queueId)) : [];
 }
 
-function buildReports(notifications: readonly SendRecord[]): MailTrace['reports'] {
+function buildReports(notifications: readonly SendRecord[]): MessageTrace['reports'] {
   const reports = Object.groupBy(notifications, (record) => record.queueId);
   return Object.entries(reports).map(([queueId, records = []]) => ({
     queueId,
@@ -32,7 +32,7 @@ function buildReports(notifications: readonly SendRecord[]): MailTrace['reports'
   }));
 }
 
-type DecidedRecipient = NonNullable<MailParts['decided']>['recipients'][number];
+type DecidedRecipient = NonNullable<MessageRecords['decided']>['recipients'][number];
 
 /** Returns a function that finds the records with any of the given names, in their original order. */
 function indexByName<T>(
@@ -56,7 +56,10 @@ function indexByName<T>(
 /** Returns a function that gives a recipient's webmail events, or nothing if the message did not go to webmail. */
 function createMailboxEventFinder({
   mailbox = [],
-}: MailParts): (recipient: DecidedRecipient, notices: readonly NoticeTrace[]) => MailboxEvent[] | undefined {
+}: MessageRecords): (
+  recipient: DecidedRecipient,
+  notices: readonly NoticeTrace[],
+) => MailboxEvent[] | undefined {
   const findMailboxEvents = indexByName(mailbox, ({ recipient }) => [recipient]);
   return ({ recipient, copies }, notices) => {
     const webmailRecipients = copies.flatMap((copy) =>
@@ -82,7 +85,7 @@ function createMailboxEventFinder({
 
 /** Returns a function that combines the decision for a recipient with what has happened since. */
 function createRecipientTracer(
-  parts: MailParts,
+  parts: MessageRecords,
   notifications: readonly SendRecord[],
 ): (decided: DecidedRecipient, decidedAtMs: number) => RecipientTrace {
   const findMailboxEvents = createMailboxEventFinder(parts);
@@ -120,7 +123,7 @@ function createRecipientTracer(
 }
 
 /** When the message arrived, as far as is known. A gateway may have only later events of another gateway's message. */
-function arrivalTimeMs({ received, decided, notice, sent }: MailParts, spoolId: string): number {
+function arrivalTimeMs({ received, decided, notice, sent }: MessageRecords, spoolId: string): number {
   return received?.atMs ?? decided?.atMs ?? notice?.atMs ?? sent[0]?.atMs ?? parseSpoolIdTime(spoolId) ?? 0;
 }
 
@@ -128,7 +131,7 @@ const TIME_HEX_CHARS = 12; // Milliseconds until the year 10889.
 
 export const formatTimeKey = (atMs: number): string => atMs.toString(16).padStart(TIME_HEX_CHARS, '0');
 /** `<hex ms>!<id>`, which sorts by time identically on every gateway. Also serves as the search cursor. */
-export const toTimeKey = (parts: MailParts, spoolId: string): string =>
+export const toTimeKey = (parts: MessageRecords, spoolId: string): string =>
   `${formatTimeKey(arrivalTimeMs(parts, spoolId))}!${spoolId}`;
 export const extractTimeMs = (timeKey: string): number =>
   Number.parseInt(timeKey.slice(0, TIME_HEX_CHARS), 16);
@@ -138,7 +141,12 @@ export const spoolIdFromTimeKey = (timeKey: string): string => timeKey.slice(TIM
  * The outcomes of a message without a decision. It is still being processed, unless only `send` knows it: the gateway
  * wrote it itself, or the earlier records have expired or are on an unreachable gateway.
  */
-function undecidedOutcomes({ received, notice, sent, acts: actions = [] }: MailParts): RecipientOutcome[] {
+function undecidedOutcomes({
+  received,
+  notice,
+  sent,
+  acts: actions = [],
+}: MessageRecords): RecipientOutcome[] {
   if (notice) {
     const { status } = toNoticeTrace({ notice, sent });
     return [{ recipient: notice.recipient, status, rule: null, protections: [] }];
@@ -158,7 +166,7 @@ function undecidedOutcomes({ received, notice, sent, acts: actions = [] }: MailP
 /** The notice that explains the message's status, if it is the same for all recipients with that status. */
 function commonMissingNotice(
   outcomes: readonly RecipientOutcome[],
-  status: MailTrace['status'],
+  status: MessageTrace['status'],
 ): MissingNotice | undefined {
   const [first, ...others] = outcomes
     .filter((outcome) => outcome.status === status)
@@ -169,7 +177,7 @@ function commonMissingNotice(
   return isCommon ? first : undefined;
 }
 
-export function buildTrace(spoolId: string, parts: MailParts): MailTrace {
+export function buildTrace(spoolId: string, parts: MessageRecords): MessageTrace {
   const { received, decided, notice } = parts;
   const notifications = findNotificationRecords(parts);
   const traceRecipient = createRecipientTracer(parts, notifications);

@@ -18,11 +18,11 @@ import { type MessageSummary, summarizeMessage } from './message-summary.ts';
 import { extractSearchTerms } from './message-terms.ts';
 import { rejectionKey, type SmtpRejection } from './rejections.ts';
 import { buildTimeline, type TimelineEntry } from './timeline.ts';
-import { type MailRow, type MailTrace, toMailRow } from './trace-model.ts';
+import { type MessageRow, type MessageTrace, toMessageRow } from './trace-model.ts';
 import { mergeParts } from './trace-parts.ts';
 import { sortDirection } from './trace-postings.ts';
 import type { TraceQuery, TraceResponseSource } from './trace-query.ts';
-import { type MailParts, NO_PARTS } from './trace-records.ts';
+import { type MessageRecords, NO_PARTS } from './trace-records.ts';
 import { isInTimeRange, matchesSearch, type TraceSearch } from './trace-search.ts';
 
 /** A gateway that handled a message. */
@@ -46,8 +46,8 @@ interface Origins {
   readonly gateways: readonly TraceOrigin[];
 }
 
-export interface MailPage {
-  readonly rows: readonly (MailRow & MessageSummary & Origins)[];
+export interface MessagePage {
+  readonly rows: readonly (MessageRow & MessageSummary & Origins)[];
   /** The SMTP rejections in the period that this page covers. Absent unless they were requested. */
   readonly rejections?: readonly (SmtpRejection & Origins)[];
   readonly next: string | null;
@@ -65,7 +65,7 @@ interface TraceExplanation {
 }
 
 export interface MessageTraceResult {
-  readonly mail: (MailTrace & Origins & TraceExplanation) | null;
+  readonly mail: (MessageTrace & Origins & TraceExplanation) | null;
   readonly silent: readonly UnreachableGateway[];
 }
 
@@ -86,7 +86,7 @@ export interface PartSummary extends MessageSummary {
 export interface ClusterTraces {
   /** Takes queue or quarantine IDs. Those without a trace are omitted. */
   summaries(ids: readonly string[]): Promise<PartSummary[]>;
-  search(request: TraceSearch): Promise<MailPage>;
+  search(request: TraceSearch): Promise<MessagePage>;
   get(spoolId: string): Promise<MessageTraceResult>;
   flow(query: FlowQuery): Promise<MailFlow>;
 }
@@ -116,8 +116,8 @@ export interface TraceView {
   /** Keeps the search away from mail that the reader cannot see, which would fill its pages and show in its cursor. */
   narrowSearch?(request: TraceSearch): TraceSearch;
   /** The visible part of a message, or null if there is none. */
-  visibleParts(mail: MailParts): MailParts | null;
-  matchesVisible(request: TraceSearch, spoolId: string, visible: MailParts): boolean;
+  visibleParts(mail: MessageRecords): MessageRecords | null;
+  matchesVisible(request: TraceSearch, spoolId: string, visible: MessageRecords): boolean;
   /** The visible part of a rejection, or null if there is none or the search does not find it. */
   visibleRejection(request: TraceSearch, rejection: SmtpRejection): SmtpRejection | null;
 }
@@ -148,7 +148,7 @@ async function searchAll(
   queryGateways: QueryGateways,
   view: TraceView,
   request: TraceSearch,
-): Promise<MailPage> {
+): Promise<MessagePage> {
   const { compare } = sortDirection(request);
   const { before, limit, state, status } = request;
   const searchResults = selectSources(
@@ -185,7 +185,7 @@ async function searchAll(
     if (visible === null || !view.matchesVisible(request, id, visible)) return [];
     if (isRemnant(visible)) return [];
     const trace = buildTrace(id, visible);
-    const row = { ...toMailRow(trace), ...summarizeMessage(trace) };
+    const row = { ...toMessageRow(trace), ...summarizeMessage(trace) };
     // One gateway's records of a message that was taken over may be out of date.
     const matches =
       (state === null || row.state === state) &&
@@ -199,7 +199,7 @@ async function searchAll(
 }
 
 /** True if the message's trace has expired, and only later events remain. */
-const isRemnant = ({ received, decided, notice, sent, acts = [] }: MailParts): boolean =>
+const isRemnant = ({ received, decided, notice, sent, acts = [] }: MessageRecords): boolean =>
   !received && !decided && !notice && sent.length === 0 && acts.length === 0;
 
 /** By time key. Several replicas may report the same one. */
@@ -217,7 +217,7 @@ const collectRejections = ({ sources, isStandalone }: SelectedSources) =>
 function matchingTimeKeys(
   request: TraceSearch,
   spoolId: string,
-  partsByGateway: readonly MailParts[],
+  partsByGateway: readonly MessageRecords[],
 ): string[] {
   return partsByGateway
     .filter((parts) => matchesSearch(request, spoolId, extractSearchTerms(parts)))
@@ -329,8 +329,8 @@ function selectSources(responses: readonly GatewayResponse[]): SelectedSources {
 function combineSources(
   { sources, isStandalone }: SelectedSources,
   spoolId: string,
-): { parts: MailParts; gateways: TraceOrigin[]; partsByGateway: MailParts[] } {
-  const partsByGateway: MailParts[] = [];
+): { parts: MessageRecords; gateways: TraceOrigin[]; partsByGateway: MessageRecords[] } {
+  const partsByGateway: MessageRecords[] = [];
   const origins = new Map<string, TraceOrigin>();
   for (const { origin, response } of sources) {
     const message = response.mails.find((item) => item.spoolId === spoolId);

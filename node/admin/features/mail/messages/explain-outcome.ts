@@ -54,35 +54,35 @@ const decisionSteps = ({ reasons, reasonCodes }: RecipientDecision): Message[] =
   reasonCodes?.filter((reasonCode) => typeof reasonCode !== 'string') ??
   reasons.flatMap((text) => LEGACY_STEPS.find(([prefix]) => text.startsWith(prefix))?.[1] ?? []);
 
-export const hasStep = (decided: RecipientDecision, prefix: string): boolean =>
-  decisionSteps(decided).some(({ code }) => code.startsWith(prefix));
+export const hasStep = (decision: RecipientDecision, prefix: string): boolean =>
+  decisionSteps(decision).some(({ code }) => code.startsWith(prefix));
 
 export const isDecryptRequest = ({ reasonCodes = [] }: Pick<RecipientDecision, 'reasonCodes'>): boolean =>
   reasonCodes.some((reasonCode) => typeof reasonCode !== 'string' && reasonCode.code.startsWith('decrypt.'));
 
 /** For an incoming message the step proves nothing, because another pass of the rule may have decrypted it. */
-export const isEncryptedBySender = (decided: RecipientDecision): boolean =>
-  hasStep(decided, 'step.alreadyEncrypted') && !hasStep(decided, 'step.direction.incoming');
+export const isEncryptedBySender = (decision: RecipientDecision): boolean =>
+  hasStep(decision, 'step.alreadyEncrypted') && !hasStep(decision, 'step.direction.incoming');
 
 /** The message has passed the gateway before, and the trace of that pass says how it was protected. */
 export const isSecondPass = ({ reasons }: Pick<RecipientDecision, 'reasons'>): boolean =>
   reasons.includes(ALREADY_PROCESSED);
 
-export function explainOutcome(decided: RecipientDecision): OutcomeExplanation {
-  const { rule: name, end, why, copies } = decided;
+export function explainOutcome(decision: RecipientDecision): OutcomeExplanation {
+  const { rule: name, end, why, copies } = decision;
   const rule = name ?? '';
   // It is the lookup, not the rule, that makes the message wait.
   if (end === 'hold') return { kind: 'held', why, rule: why === 'lookup-pending' ? '' : rule };
   if (end === 'back-to-sender') return { kind: 'returned', why: failureCause({ rule: name, why }), rule };
-  if (isDecryptRequest(decided)) return { kind: 'decrypt-request', rule };
+  if (isDecryptRequest(decision)) return { kind: 'decrypt-request', rule };
   if (end === 'deleted') return { kind: 'deleted', rule };
   // An extra copy that stays inside, such as one for the archive, exposes nothing.
   const exposed = copies.filter(({ zone }) => zone !== 'inside');
   const protections = (exposed.length > 0 ? exposed : copies).map(({ protection }) =>
     classifyProtection(protection),
   );
-  const steps = decisionSteps(decided);
-  const hasStepPrefix = (prefix: string): boolean => hasStep(decided, prefix);
+  const steps = decisionSteps(decision);
+  const hasStepPrefix = (prefix: string): boolean => hasStep(decision, prefix);
   // With several copies, report the least protected one, so that an encrypted copy never hides an unencrypted one.
   const method = protections.find(
     (protection) => protection === 'smime' || protection === 'openpgp' || protection === 'pdf',

@@ -65,6 +65,6 @@ export function serveDeliveries(layout: Layout, queryGateways: QueryGateways, lo
         return findDeliveries(queryGateways, ciphertext);
       },
     },
-    onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
+    onError: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
   });
 }

@@ -44,7 +44,7 @@ type Tally = z.infer<typeof tallySchema>;
 
 export type FlowTotals = Readonly<Pick<Tally, 'totals' | 'transit'>>;
 
-export type FlowTally = ReturnType<typeof openFlowTally>;
+export type MailFlowCounters = ReturnType<typeof openFlowTally>;
 
 export function openFlowTally(layout: Layout, log: Log, isInternalAddress: IsInternalAddress) {
   const path = layout.flowCounts;

@@ -1,7 +1,7 @@
 /** The connections over which a message travelled, each with its TLS. Pure. */
 
 import { noticeRecords } from './recipient-notices.ts';
-import type { MailParts, SendRecord } from './trace-records.ts';
+import type { MessageRecords, SendRecord } from './trace-records.ts';
 
 export interface Hop {
   /** `in`: to the gateway. `out`: from the gateway to the next server. */
@@ -24,7 +24,7 @@ function parseTls(text: string | null): Hop['tls'] {
 }
 
 /** Lists only completed transfers of the message itself. The record of a deferral does not say whether TLS was used. */
-export function buildHops({ received, decided, notice, sent }: MailParts): Hop[] {
+export function buildHops({ received, decided, notice, sent }: MessageRecords): Hop[] {
   const copies = decided?.recipients.flatMap((recipient) => recipient.copies) ?? [];
   const protections = new Map(copies.map(({ queueId, protection }) => [queueId, protection]));
   const verificationMethod = ({ queueId, proof: recordedMethod, tls }: SendRecord): Hop['verifiedBy'] => {

@@ -9,12 +9,12 @@ import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { LocalRecords } from '#node/admin/features/policy/records/record-reader.ts';
 import { listFileNames } from '#node/cluster/shadow/owner/local-messages.ts';
 import { readInactiveSummaries } from '#node/pki/validation/inactive-certificates.ts';
-import { readSeenAuthorities } from '#node/pki/validation/untrusted-authorities.ts';
+import { readSeenCas } from '#node/pki/validation/untrusted-authorities.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import type { IsInternalAddress } from './flow-counts.ts';
-import { type FlowTally, openFlowTally } from './flow-tally.ts';
+import { type MailFlowCounters, openFlowTally } from './flow-tally.ts';
 import { openTraceIndex, type TraceFolders, type TraceIndex } from './trace-index.ts';
 import type { TraceQuery, TraceResponse, TraceResponseSource } from './trace-query.ts';
 
@@ -22,7 +22,7 @@ const NODE_ID_PATTERN = /^[a-z0-9-]{1,80}$/;
 
 export interface LocalTraces {
   /** Counts only this gateway's own messages. */
-  readonly flow: FlowTally;
+  readonly flow: MailFlowCounters;
   handleQuery(query: TraceQuery): Promise<TraceResponse>;
   /** Removes erased addresses from the indexes, once the journals have been scrubbed. */
   scrub(scrubber: RecordScrubber): Promise<void>;
@@ -42,8 +42,8 @@ export async function openLocalTraces(
   const ownIndex = await openTraceIndex(folders, log, isInternalAddress);
   const replicaIndexes = new Map<string, Promise<TraceIndex>>();
   const replicaFolders = (owner: string): TraceFolders => ({
-    journals: join(layout.traceCopies, owner),
-    index: join(layout.traceCopyIndexes, owner),
+    journals: join(layout.traceReplicas, owner),
+    index: join(layout.traceReplicaIndexes, owner),
   });
   /** The replica that is being deleted, and must not be opened again. */
   let removingOwner: string | null = null;
@@ -52,7 +52,7 @@ export async function openLocalTraces(
   /** Replicas appear at run time. */
   async function syncReplicaIndexes(): Promise<[string, TraceIndex][]> {
     if (isClosed) throw new Error('the traces are closed');
-    for (const owner of [layout.traceCopies, layout.traceCopyIndexes].flatMap(listFileNames))
+    for (const owner of [layout.traceReplicas, layout.traceReplicaIndexes].flatMap(listFileNames))
       if (NODE_ID_PATTERN.test(owner) && !replicaIndexes.has(owner) && owner !== removingOwner)
         replicaIndexes.set(owner, openTraceIndex(replicaFolders(owner), log, isInternalAddress));
     return Promise.all(
@@ -79,7 +79,7 @@ export async function openLocalTraces(
     flow,
     async handleQuery(query) {
       if (query.ask === 'flow') return localResponse({ flow: await flow.steps(query) });
-      if (query.ask === 'authorities') return localResponse({ authorities: readSeenAuthorities(layout) });
+      if (query.ask === 'authorities') return localResponse({ authorities: readSeenCas(layout) });
       if (query.ask === 'inactive')
         return localResponse({ inactive: readInactiveSummaries(layout, query.address) });
       if (query.ask === 'decisions') return localResponse({ records: await records.find(query) });

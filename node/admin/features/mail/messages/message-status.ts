@@ -25,11 +25,11 @@ export const MESSAGE_STATUSES = [...RECIPIENT_STATUSES, 'partly-delivered'] as c
 /** `delivered`: to every recipient. `partly-delivered`: to some, and deleted or recalled for the others. */
 export type MessageStatus = (typeof MESSAGE_STATUSES)[number];
 
-export const MAIL_STATES = ['in-line', 'held', 'returned', 'sending', 'sent', 'deleted'] as const;
+export const MESSAGE_STATES = ['in-line', 'held', 'returned', 'sending', 'sent', 'deleted'] as const;
 /** A group of statuses. `held` covers both the quarantine and queue entries on hold. */
-export type MailState = (typeof MAIL_STATES)[number];
+export type MessageState = (typeof MESSAGE_STATES)[number];
 
-export const STATE_BY_STATUS: Readonly<Record<MessageStatus, MailState>> = {
+export const STATE_BY_STATUS: Readonly<Record<MessageStatus, MessageState>> = {
   processing: 'in-line',
   quarantined: 'held',
   'on-hold': 'held',

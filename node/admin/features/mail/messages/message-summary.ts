@@ -2,7 +2,7 @@
 
 import type { Verdict } from '#domain/mail/structure/verdict.ts';
 import { hasStep, isDecryptRequest, isEncryptedBySender, isSecondPass } from './explain-outcome.ts';
-import type { CopyTrace, MailTrace, RecipientTrace } from './trace-model.ts';
+import type { CopyTrace, MessageTrace, RecipientTrace } from './trace-model.ts';
 import { classifyProtection } from './trace-terms.ts';
 
 /** `outbound`: at least one recipient is external, or a rule sent a message from inside to an external address. */
@@ -47,7 +47,7 @@ export const isSentOutside = ({ zone }: CopyTrace): boolean => zone === 'outside
 export function summarizeMessage({
   session,
   decision,
-}: Pick<MailTrace, 'session' | 'decision'>): MessageSummary {
+}: Pick<MessageTrace, 'session' | 'decision'>): MessageSummary {
   const recipients = decision?.recipients ?? [];
   const isFromOutside =
     session?.zone === 'outside' ||

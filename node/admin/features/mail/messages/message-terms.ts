@@ -7,21 +7,21 @@ import { buildTrace } from './build-trace.ts';
 import { STATE_BY_STATUS } from './message-status.ts';
 import { isSentOutside, matchingEncryptionFilters, summarizeMessage } from './message-summary.ts';
 import { toNoticeTrace } from './recipient-notices.ts';
-import type { MailParts } from './trace-records.ts';
+import type { MessageRecords } from './trace-records.ts';
 import { bareMessageId, classifyProtection, type TermField, toTerm } from './trace-terms.ts';
 
 const NEXT_HOP_PATTERN = /^(?<name>[^[\]]*?)(?:\[(?<address>[^\]]+)\])?(?::\d+)?$/;
 
 const STATUS_BY_MAILBOX_EVENT = { read: 'delivered', ended: 'deleted' } as const;
 
-const laterOutcomes = ({ notices = [], mailbox = [] }: MailParts) => [
+const laterOutcomes = ({ notices = [], mailbox = [] }: MessageRecords) => [
   ...notices.map((entry) => ({ recipient: entry.notice.recipient, status: toNoticeTrace(entry).status })),
   ...mailbox.flatMap(({ act, recipient }) =>
     act === 'read' || act === 'ended' ? [{ recipient, status: STATUS_BY_MAILBOX_EVENT[act] }] : [],
   ),
 ];
 
-export function extractSearchTerms(parts: MailParts): Set<string> {
+export function extractSearchTerms(parts: MessageRecords): Set<string> {
   const { decided, sent } = parts;
   const trace = buildTrace('', parts);
   const recipients = new Set([

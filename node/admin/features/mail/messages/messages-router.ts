@@ -5,12 +5,12 @@ import { orderInput } from '#node/admin/server/api/page-input.ts';
 import { type ReadDeclaration, traceSearch } from '#node/admin/server/api/procedure-meta.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
-import { read, router } from '#node/admin/server/api/trpc.ts';
+import { queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { extractSpoolId, isSystemMailId } from '#node/storage/spool/spool-id.ts';
 import { extractTimeMs } from './build-trace.ts';
-import { type ClusterTraces, type MailPage, mergeUnreachable } from './cluster-traces.ts';
+import { type ClusterTraces, type MessagePage, mergeUnreachable } from './cluster-traces.ts';
 import { createFlowQuery, FLOW_RANGES } from './flow-steps.ts';
-import { MAIL_STATES } from './message-status.ts';
+import { MESSAGE_STATES } from './message-status.ts';
 import { ROWS_MAX, TEXT_CHARS_MAX, traceFilters } from './trace-query.ts';
 import type { TraceSearch } from './trace-search.ts';
 
@@ -33,7 +33,7 @@ export interface ListRequest extends Omit<TraceSearch, 'isOldestFirst' | 'matche
 export async function listMessages(
   traces: Pick<ClusterTraces, 'search'>,
   { order = '-atMs', limit, ...query }: ListRequest,
-): Promise<MailPage> {
+): Promise<MessagePage> {
   // Set only where they matter, because gateways running an earlier version do not respond to them.
   const request: Omit<TraceSearch, 'limit'> = {
     ...query,
@@ -41,7 +41,7 @@ export async function listMessages(
     ...((query.search || query.from || query.to) && { matchesAnyPart: true }),
   };
   const deadlineMs = Date.now() + LIST_TIMEOUT_MS;
-  const pages: MailPage[] = [];
+  const pages: MessagePage[] = [];
   let { before } = query;
   let remaining = limit;
   while (remaining > 0 && pages.length < SEARCHES_MAX) {
@@ -72,22 +72,22 @@ const ID_CHARS_MAX = 200;
 const MESSAGES_ACCESS = {
   access: 'mails',
   roles: ['network-operator', 'policy-operator'],
-  alsoIn: ['queue', 'rules'],
+  additionalAreas: ['queue', 'rules'],
   scope: 'organisation',
-  past: false,
+  supportsPastView: false,
 } as const satisfies Omit<ReadDeclaration, 'discloses'>;
 
 export const messagesRouter = router({
-  list: read({
+  list: queryProcedure({
     ...MESSAGES_ACCESS,
     discloses: traceSearch('search', ...Object.keys(traceFilters), 'state'),
-    costly: true,
+    expensive: true,
   })
     .input(
       z.strictObject({
         search: z.string().trim().max(TEXT_CHARS_MAX).default(''),
         ...traceFilters,
-        state: z.enum(MAIL_STATES).nullable().default(null),
+        state: z.enum(MESSAGE_STATES).nullable().default(null),
         /** `next` from the previous page; null for the first page. */
         before: z.string().max(200).nullable().default(null),
         limit: z.number().int().min(1).max(LIST_ROWS_MAX).default(25),
@@ -100,16 +100,16 @@ export const messagesRouter = router({
     .query(({ ctx, input: { isExport: _, ...input } }) => listMessages(ctx.trace, input)),
 
   /** For queue or quarantine IDs. A mutation only because the list is too long for a URL. */
-  summaries: read({ ...MESSAGES_ACCESS, discloses: 'nothing' })
+  summaries: queryProcedure({ ...MESSAGES_ACCESS, discloses: 'nothing' })
     .input(z.strictObject({ ids: z.array(z.string().min(1).max(ID_CHARS_MAX)).max(ROWS_MAX) }))
     .mutation(({ ctx, input }) => ctx.trace.summaries(input.ids)),
 
-  flow: read({
+  flow: queryProcedure({
     access: 'mails',
     roles: ['network-operator', 'policy-operator', 'system-operator'],
-    alsoIn: ['system'],
+    additionalAreas: ['system'],
     scope: 'gateway',
-    past: false,
+    supportsPastView: false,
     discloses: 'nothing',
   })
     .input(
@@ -123,7 +123,7 @@ export const messagesRouter = router({
       ctx.trace.flow(createFlowQuery(input.range, Date.now(), input.aheadOfUtcMinutes)),
     ),
 
-  get: read({ ...MESSAGES_ACCESS, discloses: traceSearch('spoolId') })
+  get: queryProcedure({ ...MESSAGES_ACCESS, discloses: traceSearch('spoolId') })
     // Also accepts an ID prefix, an ID derived from the message's, or the queue ID of its invitation or receipt.
     .input(z.strictObject({ spoolId: z.string().min(1).max(ID_CHARS_MAX) }))
     .query(async ({ ctx, input }) => {

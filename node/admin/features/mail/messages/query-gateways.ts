@@ -57,6 +57,6 @@ export function serveTraces(
       },
       adminRequest: ({ query }) => handleAdminRequest(query),
     },
-    onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
+    onError: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
   });
 }

@@ -7,7 +7,7 @@ import { NOTICE_PURPOSES } from '#node/storage/trace/notice-trace.ts';
 import { summarizeDelivery } from './delivery-attempts.ts';
 import { mostUrgent } from './message-status.ts';
 import type { MailboxEvent, MissingNotice, NoticeTrace } from './trace-model.ts';
-import type { DecisionRecord, MailParts, NoticeParts, SendRecord } from './trace-records.ts';
+import type { DecisionRecord, MessageRecords, NoticeParts, SendRecord } from './trace-records.ts';
 
 type DecidedRecipient = DecisionRecord['recipients'][number];
 
@@ -28,9 +28,10 @@ function noticeDelivery(
   records: readonly SendRecord[],
 ): Pick<NoticeTrace, 'status' | 'attempts'> {
   const { status, attempts } = summarizeDelivery(records);
-  const by = attempts.at(-1)?.by;
+  const lastActor = attempts.at(-1)?.by;
   // `send` puts a notice that it cannot deliver on hold, and deletes it later. By then a code is of no use.
-  const hasFailed = by === 'lifetime' || (purpose === 'code' && status === 'on-hold' && by === '');
+  const hasFailed =
+    lastActor === 'lifetime' || (purpose === 'code' && status === 'on-hold' && lastActor === '');
   return { status: hasFailed ? 'bounced' : status, attempts };
 }
 
@@ -89,7 +90,7 @@ export function collectNotices(
 
 /** The notices of a message that a later message to the same recipient relies on, each as a trace of its own. */
 export function noticesForLaterMessage(
-  { decided, sent, notices = [] }: MailParts,
+  { decided, sent, notices = [] }: MessageRecords,
   recipient: string,
   purpose: NoticeTrace['purpose'],
 ): NoticeParts[] {

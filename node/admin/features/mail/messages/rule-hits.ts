@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { formatTimeKey, spoolIdFromTimeKey } from './build-trace.ts';
 import { extractSearchTerms } from './message-terms.ts';
 import type { Store } from './trace-postings.ts';
-import type { MailParts } from './trace-records.ts';
+import type { MessageRecords } from './trace-records.ts';
 import { termPrefix, toTerm } from './trace-terms.ts';
 
 const MESSAGES_MAX = 100_000; // Per rule, which takes a fraction of a second.
@@ -40,7 +40,7 @@ export async function listAdoptedSince(store: Store, sinceMs: number): Promise<s
 }
 
 /** Takes each gateway's records of one message. Returns a negative count for every hit that repeats another gateway's. */
-export function offsetDuplicateHits(records: readonly MailParts[]): RuleHitCount[] {
+export function offsetDuplicateHits(records: readonly MessageRecords[]): RuleHitCount[] {
   if (records.length < 2) return [];
   return records
     .flatMap((parts) => [...extractSearchTerms(parts)].filter((term) => /^(?:hit|monitored)!/.test(term)))

@@ -9,7 +9,7 @@ import type {
   SentRecipient,
 } from '#node/storage/trace/sent-messages.ts';
 import type { ClusterTraces } from './cluster-traces.ts';
-import type { CopyTrace, MailTrace, RecipientTrace } from './trace-model.ts';
+import type { CopyTrace, MessageTrace, RecipientTrace } from './trace-model.ts';
 
 const TOPIC_DAYS = 30;
 const CANDIDATES_MAX = 20;
@@ -54,7 +54,7 @@ export function createSentMessageFinder(traces: Pick<ClusterTraces, 'get' | 'sea
 }
 
 /** Null until the pipeline has processed the message. */
-const toSentMessage = ({ spoolId, atMs, decision }: MailTrace): SentMessage | null =>
+const toSentMessage = ({ spoolId, atMs, decision }: MessageTrace): SentMessage | null =>
   decision && { spoolId, atMs, recipients: decision.recipients.map(toSentRecipient) };
 
 function toSentRecipient({

@@ -10,7 +10,7 @@ import {
   type QuarantineActionTrace,
   type RecipientTrace,
 } from './trace-model.ts';
-import type { MailParts, SendRecord } from './trace-records.ts';
+import type { MessageRecords, SendRecord } from './trace-records.ts';
 
 export interface TimelineEntry {
   readonly atMs: number;
@@ -46,7 +46,7 @@ type TimelineEvent = Omit<TimelineEntry, 'afterMs'>;
 
 const EMPTY_FIELDS = { host: '', answer: '', by: '', reason: '' };
 
-export function buildTimeline(parts: MailParts): TimelineEntry[] {
+export function buildTimeline(parts: MessageRecords): TimelineEntry[] {
   const { received, decided, sent, acts: actions = [], holds = [], mailbox = [] } = parts;
   const events: TimelineEvent[] = [];
   if (received) {
@@ -94,7 +94,7 @@ export function buildTimeline(parts: MailParts): TimelineEntry[] {
 
 /** The records of `send`, and those of the message's notices. */
 function attemptRecords(
-  parts: MailParts,
+  parts: MessageRecords,
 ): { readonly record: SendRecord; readonly notice?: NoticePurpose | undefined }[] {
   const { decided, notice: ownNotice, sent, notices = [] } = parts;
   const queued = decided?.recipients.flatMap((recipient) => recipient.notices ?? []) ?? [];

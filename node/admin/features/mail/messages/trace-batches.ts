@@ -31,7 +31,7 @@ export function* readTraceBatches(
       buffered.push(...lines.flatMap((line) => readTraceLine(journal, line) ?? []));
       checkpoints[journal] = checkpoint;
     }
-    const sent = new Set(buffered.flatMap(({ of: source, spoolId }) => (source === 'send' ? spoolId : [])));
+    const sent = new Set(buffered.flatMap(({ source, spoolId }) => (source === 'send' ? spoolId : [])));
     const isDue = ++step % BUFFERED_CHUNKS_MAX === 0;
     const { records = [], rest = [] } = Object.groupBy(buffered, ({ spoolId }) =>
       isDue || sent.has(spoolId) ? 'records' : 'rest',

@@ -4,17 +4,18 @@ import { isSharedNoticeId } from '#node/storage/spool/spool-id.ts';
 import { noticesForLaterMessage, toNoticeTrace, usableNotices } from './recipient-notices.ts';
 import { withNotices, withRecords } from './trace-parts.ts';
 import type { Store } from './trace-postings.ts';
-import { type MailParts, NO_PARTS, type TraceRecord } from './trace-records.ts';
+import { type MessageRecords, NO_PARTS, type TraceRecord } from './trace-records.ts';
 
 interface Change {
-  readonly previous: MailParts | null;
-  readonly parts: MailParts;
+  readonly previous: MessageRecords | null;
+  readonly parts: MessageRecords;
 }
 
 /** By trace id. */
 type Changes = Map<string, Change>;
 
-const parseParts = (stored: string | undefined): MailParts | null => (stored ? JSON.parse(stored) : null);
+const parseParts = (stored: string | undefined): MessageRecords | null =>
+  stored ? JSON.parse(stored) : null;
 
 async function loadCurrentTrace(store: Store, changes: Changes, id: string): Promise<Change> {
   const changed = changes.get(id);
@@ -38,7 +39,7 @@ export async function computeChanges(store: Store, records: readonly TraceRecord
     const { previous, parts } = await loadCurrentTrace(store, changes, notice.message);
     changes.set(notice.message, { previous, parts: withNotices(parts, [{ notice, sent }]) });
   }
-  for (const record of records) if (record.of === 'protect') await addDependant(store, changes, record);
+  for (const record of records) if (record.source === 'protect') await addDependant(store, changes, record);
   for (const [id, { parts }] of [...changes])
     for (const dependant of parts.dependants ?? []) await updateDependant(store, changes, id, dependant);
   return changes;
@@ -48,7 +49,7 @@ export async function computeChanges(store: Store, records: readonly TraceRecord
 async function addDependant(
   store: Store,
   changes: Changes,
-  { spoolId, record }: Extract<TraceRecord, { of: 'protect' }>,
+  { spoolId, record }: Extract<TraceRecord, { source: 'protect' }>,
 ): Promise<void> {
   for (const { recipient, earlierNotices = [] } of record.recipients) {
     for (const { purpose, message } of earlierNotices) {

@@ -33,7 +33,7 @@ import { readTraceBatches } from './trace-batches.ts';
 import { computeChanges } from './trace-changes.ts';
 import { collectAddressKeys, indexKeys, storedIndexKeys, type Write, writeAll } from './trace-keys.ts';
 import { type Store, sortDirection } from './trace-postings.ts';
-import { type MailParts, type TraceRecord, withCopyZones } from './trace-records.ts';
+import { type MessageRecords, type TraceRecord, withCopyZones } from './trace-records.ts';
 import { expireMessages, withoutErased, withoutOrphanedTerms } from './trace-removal.ts';
 import { searchTraces, type TraceMatches, type TraceSearch } from './trace-search.ts';
 
@@ -46,7 +46,7 @@ const INGEST_INTERVAL_MS = 5_000; // Only keeps the backlog small for the next q
 
 export interface StoredParts {
   readonly spoolId: string;
-  readonly parts: MailParts;
+  readonly parts: MessageRecords;
 }
 
 export interface TraceIndex {
@@ -114,7 +114,7 @@ export async function openTraceIndex(
     async parts(spoolIds) {
       const stored = await query((store) => store.getMany(spoolIds.map((id) => `mail!${id}`)));
       return spoolIds.flatMap((spoolId, i) =>
-        stored[i] === undefined ? [] : [{ spoolId, parts: JSON.parse(stored[i]) as MailParts }],
+        stored[i] === undefined ? [] : [{ spoolId, parts: JSON.parse(stored[i]) as MessageRecords }],
       );
     },
     ruleHits: (sinceMs) =>
@@ -165,12 +165,12 @@ async function search(store: Store, request: TraceSearch): Promise<TraceMatches 
  * Derives the terms again from the stored messages. A rebuild would lose those that the journals no longer have.
  * With millions of messages this takes minutes, so it stops for a shutdown and continues after the key `reindexed`.
  */
-async function reindex(store: Store, closing: AbortSignal): Promise<void> {
+async function reindex(store: Store, closeSignal: AbortSignal): Promise<void> {
   const reindexed = await store.get('reindexed');
   if (reindexed === undefined) for (const prefix of DERIVED_PREFIXES) await store.clear(prefixRange(prefix));
   let after = reindexed ?? 'mail!';
   for (;;) {
-    closing.throwIfAborted();
+    closeSignal.throwIfAborted();
     const entries = await store.iterator({ gt: after, lt: 'mail!\uffff', limit: REINDEX_BATCH_SIZE }).all();
     const last = entries.at(-1);
     if (!last)
@@ -194,14 +194,14 @@ async function ingest(
   store: Store,
   folder: string,
   isInternalAddress: IsInternalAddress,
-  closing: AbortSignal,
+  closeSignal: AbortSignal,
 ): Promise<void> {
-  if ((await store.get('format')) !== FORMAT) await reindex(store, closing);
+  if ((await store.get('format')) !== FORMAT) await reindex(store, closeSignal);
   await ingestRejections(store, folder);
   const stored = await store.getMany(JOURNALS.map((journal) => `tail!${journal}`));
   const from = Object.fromEntries(JOURNALS.map((journal, i) => [journal, JSON.parse(stored[i] ?? 'null')]));
   for (const { records, checkpoints } of readTraceBatches(folder, JOURNALS, from)) {
-    closing.throwIfAborted();
+    closeSignal.throwIfAborted();
     const zoned = records.map((record) => withCopyZones(record, isInternalAddress));
     const writes = await buildWrites(store, zoned);
     for (const [journal, checkpoint] of Object.entries(checkpoints))

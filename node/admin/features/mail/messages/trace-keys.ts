@@ -3,12 +3,16 @@ import { addressKey } from './address-list.ts';
 import { toTimeKey } from './build-trace.ts';
 import { extractSearchTerms } from './message-terms.ts';
 import { NO_VALUE, type Store } from './trace-postings.ts';
-import type { MailParts } from './trace-records.ts';
+import type { MessageRecords } from './trace-records.ts';
 import { termPrefix } from './trace-terms.ts';
 
 export type Write = { type: 'put'; key: string; value: string } | { type: 'del'; key: string };
 
-export function indexKeys(parts: MailParts, spoolId: string, terms = extractSearchTerms(parts)): string[] {
+export function indexKeys(
+  parts: MessageRecords,
+  spoolId: string,
+  terms = extractSearchTerms(parts),
+): string[] {
   const timeKey = toTimeKey(parts, spoolId);
   return [`time!${timeKey}`, ...[...terms].map((term) => termPrefix(term) + timeKey)];
 }

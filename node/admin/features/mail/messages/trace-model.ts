@@ -8,7 +8,7 @@ import type { Verdict } from '#domain/mail/structure/verdict.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { NoticePurpose } from '#node/storage/trace/notice-trace.ts';
 import type { WebmailCopyTrace } from '#node/storage/trace/sent-messages.ts';
-import type { MailState, MessageStatus, RecipientStatus } from './message-status.ts';
+import type { MessageState, MessageStatus, RecipientStatus } from './message-status.ts';
 import type { MailboxRecord } from './trace-records.ts';
 
 export interface DeliveryAttempt {
@@ -99,7 +99,7 @@ export interface RecipientTrace {
   readonly missing?: MissingNotice;
 }
 
-export interface MailTrace {
+export interface MessageTrace {
   readonly spoolId: string;
   readonly atMs: number;
   readonly sender: string | null;
@@ -141,7 +141,7 @@ export interface MailTrace {
   }[];
   /** Who replayed the decision, and when. */
   readonly looks: readonly { readonly atMs: number; readonly by: string }[];
-  readonly state: MailState;
+  readonly state: MessageState;
   readonly status: MessageStatus;
   readonly missing?: MissingNotice;
   /** One entry for each recipient, also before the decision. */
@@ -161,14 +161,14 @@ export interface RecipientOutcome {
 }
 
 /** A row in the message list. */
-export interface MailRow {
+export interface MessageRow {
   readonly spoolId: string;
   readonly atMs: number;
   readonly sender: string | null;
   readonly recipients: readonly string[];
   readonly zone: 'inside' | 'outside' | null;
   readonly sizeBytes: number;
-  readonly state: MailState;
+  readonly state: MessageState;
   readonly status: MessageStatus;
   readonly missing?: MissingNotice;
   readonly outcomes: readonly RecipientOutcome[];
@@ -195,7 +195,7 @@ interface ListedVerdict extends Pick<Verdict, 'signature' | 'encryption' | 'writ
 export const failureCause = ({ rule, why }: Pick<RecipientTrace, 'rule' | 'why'>): string =>
   rule !== null && why === 'no-rule-matches' ? 'bounced-by-rule' : why;
 
-export function toMailRow(trace: MailTrace): MailRow {
+export function toMessageRow(trace: MessageTrace): MessageRow {
   const copies = trace.decision?.recipients.flatMap((recipient) => recipient.copies) ?? [];
   const verdict = trace.decision?.verdict;
   const mailboxes = trace.decision?.recipients.flatMap(({ mailbox }) => (mailbox ? [mailbox] : [])) ?? [];

@@ -12,7 +12,7 @@ import type {
   DecisionRecord,
   EarlierQuarantine,
   MailboxRecord,
-  MailParts,
+  MessageRecords,
   NoticeParts,
   SendRecord,
   TraceRecord,
@@ -23,29 +23,29 @@ const REPLAY_RECORDS_MAX = 40; // The most recent are shown.
 const NOTICES_MAX = 40; // Each also has a trace of its own.
 const ATTEMPTS_MAX = 40; // Five days of hourly retries make 120; the UI shows the most recent.
 
-type Lists = Omit<MailParts, 'received' | 'decided' | 'notice'>;
+type Lists = Omit<MessageRecords, 'received' | 'decided' | 'notice'>;
 
-export function withRecords(parts: MailParts, records: readonly TraceRecord[]): MailParts {
+export function withRecords(parts: MessageRecords, records: readonly TraceRecord[]): MessageRecords {
   let merged = parts;
-  for (const { of: source, record } of records) {
+  for (const { source, record } of records) {
     if (source === 'receive') merged = { ...merged, received: record };
     if (source === 'protect') merged = applyDecision(merged, record);
     if (source === 'notice') merged = { ...merged, notice: merged.notice ?? record };
   }
   return withLists(merged, {
-    sent: records.flatMap(({ of: source, record }) => (source === 'send' ? [record] : [])),
-    acts: records.flatMap(({ of: source, record }) => (source === 'web' ? [record] : [])),
-    looks: records.flatMap(({ of: source, record }) => (source === 'replay' ? [record] : [])),
-    mailbox: records.flatMap(({ of: source, record }) => (source === 'mailbox' ? [record] : [])),
+    sent: records.flatMap(({ source, record }) => (source === 'send' ? [record] : [])),
+    acts: records.flatMap(({ source, record }) => (source === 'web' ? [record] : [])),
+    looks: records.flatMap(({ source, record }) => (source === 'replay' ? [record] : [])),
+    mailbox: records.flatMap(({ source, record }) => (source === 'mailbox' ? [record] : [])),
   });
 }
 
 /** Adds the traces of notices to that of a message, or updates them there. */
-export const withNotices = (parts: MailParts, notices: readonly NoticeParts[]): MailParts =>
+export const withNotices = (parts: MessageRecords, notices: readonly NoticeParts[]): MessageRecords =>
   withLists(parts, { sent: [], notices });
 
 /** Merges two gateways' records of a message that one took over from the other. */
-export function mergeParts(a: MailParts, b: MailParts): MailParts {
+export function mergeParts(a: MessageRecords, b: MessageRecords): MessageRecords {
   const [older, newer] = (a.decided?.atMs ?? 0) <= (b.decided?.atMs ?? 0) ? [a, b] : [b, a];
   const decided = newer.decided ? applyDecision(older, newer.decided) : older;
   const notice = older.notice ?? newer.notice;
@@ -53,7 +53,7 @@ export function mergeParts(a: MailParts, b: MailParts): MailParts {
 }
 
 /** A part released from quarantine is decided again, for its own recipients only. */
-function applyDecision(parts: MailParts, record: DecisionRecord): MailParts {
+function applyDecision(parts: MessageRecords, record: DecisionRecord): MessageRecords {
   const { decided } = parts;
   const earlier = (decided?.recipients ?? []).map((entry) => ({
     ...entry,
@@ -108,7 +108,7 @@ function withEarlierNotices(
   return { ...latest, notices: [...byQueueId.values()] };
 }
 
-function withLists(parts: MailParts, additions: Lists): MailParts {
+function withLists(parts: MessageRecords, additions: Lists): MessageRecords {
   const concat = <T>(list: (lists: Lists) => readonly T[] | undefined): T[] => [
     ...(list(parts) ?? []),
     ...(list(additions) ?? []),

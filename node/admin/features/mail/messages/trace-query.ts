@@ -10,13 +10,13 @@
 import { z } from 'zod';
 import type { DraftTestResult } from '#node/admin/features/policy/records/try-draft.ts';
 import { INACTIVE_MAX, inactiveSummarySchema } from '#node/pki/validation/inactive-certificates.ts';
-import { AUTHORITIES_MAX, seenAuthoritySchema } from '#node/pki/validation/untrusted-authorities.ts';
+import { SEEN_CAS_MAX, seenCaSchema } from '#node/pki/validation/untrusted-authorities.ts';
 import { flowQuerySchema, flowStepsSchema } from './flow-steps.ts';
-import { MAIL_STATES, MESSAGE_STATUSES } from './message-status.ts';
+import { MESSAGE_STATES, MESSAGE_STATUSES } from './message-status.ts';
 import { DIRECTIONS, ENCRYPTION_FILTERS } from './message-summary.ts';
 import { rejectionSchema } from './rejections.ts';
 import { ruleHitCountSchema } from './rule-hits.ts';
-import { mailPartsSchema } from './trace-records.ts';
+import { messageRecordsSchema } from './trace-records.ts';
 import { PROTECTION_FILTERS } from './trace-terms.ts';
 
 export const ROWS_MAX = 100;
@@ -53,7 +53,7 @@ export const traceQuerySchema = z.discriminatedUnion('ask', [
     ask: z.literal('find'),
     ...traceFilters,
     search: z.string().max(TEXT_CHARS_MAX),
-    state: z.enum(MAIL_STATES).nullable(),
+    state: z.enum(MESSAGE_STATES).nullable(),
     before: z.string().max(200).nullable(),
     /** Gateways running an earlier version do not respond to this, so their replicas are used instead. */
     isOldestFirst: z.literal(true).optional(),
@@ -98,11 +98,11 @@ const sourceSchema = z.object({
   next: z.string().max(200).nullable().default(null),
   /** For `parts`. */
   mails: z
-    .array(z.object({ spoolId, parts: mailPartsSchema }))
+    .array(z.object({ spoolId, parts: messageRecordsSchema }))
     .max(ROWS_MAX)
     .default([]),
   /** For `authorities`. */
-  authorities: z.array(seenAuthoritySchema).max(AUTHORITIES_MAX).optional(),
+  authorities: z.array(seenCaSchema).max(SEEN_CAS_MAX).optional(),
   /** For `inactive`. */
   inactive: z.array(inactiveSummarySchema).max(INACTIVE_MAX).optional(),
   /** For `flow`. */
@@ -114,7 +114,7 @@ const sourceSchema = z.object({
   /** For `rule-hits`: the counted messages that this gateway did not receive itself. */
   adopted: z.array(spoolId).optional(),
   /** For `try-draft`. Absent if that gateway does not have the draft yet. */
-  tried: z.custom<DraftTestResult>(isDraftTrialResult).optional(),
+  tried: z.custom<DraftTestResult>(isDraftTestResult).optional(),
 });
 export type TraceResponseSource = z.infer<typeof sourceSchema>;
 
@@ -122,7 +122,7 @@ export const traceResponseSchema = z.object({ sources: z.array(sourceSchema) });
 export type TraceResponse = z.infer<typeof traceResponseSchema>;
 
 /** A shallow check: the structure is large, and is only counted and displayed. */
-function isDraftTrialResult(value: unknown): boolean {
+function isDraftTestResult(value: unknown): boolean {
   const { mails: messages, changes, changed, unknown } = (value ?? {}) as Record<string, unknown>;
   return [messages, changes, changed, unknown].every(Array.isArray);
 }

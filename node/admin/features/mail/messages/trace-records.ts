@@ -176,7 +176,7 @@ const earlierQuarantineSchema = z.object({
 export type EarlierQuarantine = z.infer<typeof earlierQuarantineSchema>;
 
 /** Everything known about one message. Parts arrive in any order. */
-export const mailPartsSchema = z.object({
+export const messageRecordsSchema = z.object({
   received: receivedSchema.nullable(),
   decided: decidedSchema.nullable(),
   sent: z.array(sentSchema).readonly(),
@@ -193,26 +193,26 @@ export const mailPartsSchema = z.object({
   /** The later messages that have such a copy of one of this message's notices. */
   dependants: z.array(z.string()).readonly().optional(),
 });
-export type MailParts = Readonly<z.infer<typeof mailPartsSchema>>;
+export type MessageRecords = Readonly<z.infer<typeof messageRecordsSchema>>;
 
-export const NO_PARTS: MailParts = { received: null, decided: null, sent: [] };
+export const NO_PARTS: MessageRecords = { received: null, decided: null, sent: [] };
 
 /** `source` is a journal, or a kind of record within one. */
 export type TraceRecord =
-  | { readonly of: 'receive'; readonly spoolId: string; readonly record: ReceivedRecord }
-  | { readonly of: 'protect'; readonly spoolId: string; readonly record: DecisionRecord }
-  | { readonly of: 'send'; readonly spoolId: string; readonly record: SendRecord }
-  | { readonly of: 'web'; readonly spoolId: string; readonly record: QuarantineActionRecord }
-  | { readonly of: 'mailbox'; readonly spoolId: string; readonly record: MailboxRecord }
-  | { readonly of: 'notice'; readonly spoolId: string; readonly record: NoticeParts['notice'] }
-  | { readonly of: 'replay'; readonly spoolId: string; readonly record: AccessRecord };
+  | { readonly source: 'receive'; readonly spoolId: string; readonly record: ReceivedRecord }
+  | { readonly source: 'protect'; readonly spoolId: string; readonly record: DecisionRecord }
+  | { readonly source: 'send'; readonly spoolId: string; readonly record: SendRecord }
+  | { readonly source: 'web'; readonly spoolId: string; readonly record: QuarantineActionRecord }
+  | { readonly source: 'mailbox'; readonly spoolId: string; readonly record: MailboxRecord }
+  | { readonly source: 'notice'; readonly spoolId: string; readonly record: NoticeParts['notice'] }
+  | { readonly source: 'replay'; readonly spoolId: string; readonly record: AccessRecord };
 
 /** Notes whether each copy for another address stays inside. It is stored, because the mail domains may change later. */
 export function withCopyZones(
   trace: TraceRecord,
   isInternalAddress: (address: string) => boolean,
 ): TraceRecord {
-  if (trace.of !== 'protect') return trace;
+  if (trace.source !== 'protect') return trace;
   const recipients = trace.record.recipients.map((recipient) => ({
     ...recipient,
     copies: recipient.copies.map((copy) =>
@@ -236,28 +236,28 @@ export function readTraceLine(journal: JournalName, line: string): TraceRecord |
   switch (journal) {
     case 'receive': {
       const { data } = receivedSchema.safeParse(value);
-      return data ? { of: journal, spoolId: data.spoolId, record: data } : null;
+      return data ? { source: journal, spoolId: data.spoolId, record: data } : null;
     }
     case 'protect': {
       // Check the event first, because a failing schema costs more than the rest of the parsing.
       const mailboxRecord = Object(value).event === 'mailbox' ? mailboxSchema.safeParse(value).data : null;
-      if (mailboxRecord) return { of: 'mailbox', spoolId: mailboxRecord.spoolId, record: mailboxRecord };
+      if (mailboxRecord) return { source: 'mailbox', spoolId: mailboxRecord.spoolId, record: mailboxRecord };
       const notice = Object(value).event === 'notice' ? noticeSchema.safeParse(value).data : null;
-      if (notice) return { of: 'notice', spoolId: notice.spoolId, record: notice };
+      if (notice) return { source: 'notice', spoolId: notice.spoolId, record: notice };
       const { data } = decidedSchema.safeParse(value);
-      return data ? { of: journal, spoolId: data.spoolId, record: data } : null;
+      return data ? { source: journal, spoolId: data.spoolId, record: data } : null;
     }
     case 'send': {
       const { data } = sentSchema.safeParse(value);
       if (!data) return null;
       const record = isNoticeTraceId(data.traceId) ? withoutSecrets(data) : data;
-      return { of: journal, spoolId: data.traceId, record };
+      return { source: journal, spoolId: data.traceId, record };
     }
     case 'web': {
       const access = accessSchema.safeParse(value).data;
-      if (access) return { of: 'replay', spoolId: access.spoolId, record: access };
+      if (access) return { source: 'replay', spoolId: access.spoolId, record: access };
       const { data } = quarantineActionSchema.safeParse(value);
-      return data ? { of: journal, spoolId: data.spoolId, record: data } : null;
+      return data ? { source: journal, spoolId: data.spoolId, record: data } : null;
     }
   }
 }

@@ -6,7 +6,7 @@ import { deleteUnusedAddresses } from './address-list.ts';
 import { extractTimeMs, formatTimeKey, spoolIdFromTimeKey } from './build-trace.ts';
 import { collectAddressKeys, indexKeys, storedIndexKeys, type Write, writeAll } from './trace-keys.ts';
 import { NO_VALUE, type Store } from './trace-postings.ts';
-import { type MailParts, NO_PARTS } from './trace-records.ts';
+import { type MessageRecords, NO_PARTS } from './trace-records.ts';
 
 const EXPIRE_BATCH_SIZE = 256;
 
@@ -20,7 +20,7 @@ function retainedSinceMs({
   looks: replays = [],
   notice,
   notices = [],
-}: MailParts): number {
+}: MessageRecords): number {
   const latest = (records: readonly ({ atMs: number } | null)[]): number =>
     records.reduce((latestMs, record) => Math.max(latestMs, record?.atMs ?? 0), 0);
   // In a cluster, the other records may be on another gateway.
@@ -31,7 +31,7 @@ function retainedSinceMs({
 /** Deletes one batch of the messages after this time key. Returns where to continue, or null at the end. */
 export async function expireMessages(
   store: Store,
-  { beforeMs, waiting }: TraceExpiry,
+  { beforeMs, pendingSpoolIds }: TraceExpiry,
   after: string,
 ): Promise<string | null> {
   const range = { gt: `time!${after}`, lt: `time!${formatTimeKey(beforeMs)}`, limit: EXPIRE_BATCH_SIZE };
@@ -40,9 +40,9 @@ export async function expireMessages(
   let oldestMs = Number.POSITIVE_INFINITY;
   const keys = timeKeys.flatMap((timeKey, i) => {
     const spoolId = spoolIdFromTimeKey(timeKey);
-    const parts = stored[i] ? (JSON.parse(stored[i]) as MailParts) : NO_PARTS;
+    const parts = stored[i] ? (JSON.parse(stored[i]) as MessageRecords) : NO_PARTS;
     const sinceMs = retainedSinceMs(parts);
-    if (sinceMs >= beforeMs || waiting.has(spoolId)) return [];
+    if (sinceMs >= beforeMs || pendingSpoolIds.has(spoolId)) return [];
     oldestMs = Math.min(oldestMs, sinceMs);
     return [`time!${timeKey}`, `mail!${spoolId}`, ...indexKeys(parts, spoolId)];
   });

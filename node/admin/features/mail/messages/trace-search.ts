@@ -8,7 +8,7 @@
 import { isSystemMailId, toSpoolId } from '#node/storage/spool/spool-id.ts';
 import { findAddressesContaining, isKnownTerm } from './address-list.ts';
 import { formatTimeKey, spoolIdFromTimeKey, toTimeKey } from './build-trace.ts';
-import type { MailState, MessageStatus } from './message-status.ts';
+import type { MessageState, MessageStatus } from './message-status.ts';
 import type { EncryptionFilter, MessageDirection } from './message-summary.ts';
 import { extractSearchTerms } from './message-terms.ts';
 import {
@@ -21,7 +21,7 @@ import {
   storedPostings,
   unionPostings,
 } from './trace-postings.ts';
-import type { MailParts } from './trace-records.ts';
+import type { MessageRecords } from './trace-records.ts';
 import {
   bareMessageId,
   normaliseValue,
@@ -37,7 +37,7 @@ import {
 export interface TraceSearch {
   /** Search words; empty matches any message. */
   readonly search: string;
-  readonly state: MailState | null;
+  readonly state: MessageState | null;
   /** `next` from the previous page; null for the first page. */
   readonly before: string | null;
   /** The default is newest first. */
@@ -220,7 +220,8 @@ async function filterTimeKeys(
   const stored = await store.getMany(timeKeys.map((timeKey) => `mail!${spoolIdFromTimeKey(timeKey)}`));
   return timeKeys.filter((timeKey, i) => {
     const json = stored[i];
-    const terms = json === undefined ? new Set<string>() : extractSearchTerms(JSON.parse(json) as MailParts);
+    const terms =
+      json === undefined ? new Set<string>() : extractSearchTerms(JSON.parse(json) as MessageRecords);
     return filters.every(({ matches }) => matches(terms, spoolIdFromTimeKey(timeKey)));
   });
 }
@@ -321,6 +322,6 @@ async function idFilter(context: SearchContext, word: string): Promise<Filter | 
   }
   if (entries.length === 0) return null;
   if (entries.length > IDS_MAX) return { postings: null, matches: (_, spoolId) => spoolId.startsWith(word) };
-  const timeKeys = entries.map(([spoolId, value]) => toTimeKey(JSON.parse(value) as MailParts, spoolId));
+  const timeKeys = entries.map(([spoolId, value]) => toTimeKey(JSON.parse(value) as MessageRecords, spoolId));
   return { postings: inMemoryPostings(timeKeys, direction), matches: () => true };
 }

@@ -26,7 +26,7 @@ import {
   isQuarantineAction,
   type LocalQueue,
   type MessageCandidate,
-  withSilentGateways,
+  withUnreachableGateways,
 } from './local-queue.ts';
 import type { NamedList } from './pagination.ts';
 import { filterQuarantineRows, mergeQuarantineLists } from './quarantined-messages.ts';
@@ -136,7 +136,7 @@ export function createClusterQueue(
         : [],
     );
     const unreachable = responses.filter(({ response }) => response === null).map(({ name }) => name);
-    return resolveShortId(input, [...local, ...remote], withSilentGateways(notFoundText, unreachable));
+    return resolveShortId(input, [...local, ...remote], withUnreachableGateways(notFoundText, unreachable));
   }
 
   /** Sends a request to the gateway that has the message. */
@@ -162,13 +162,13 @@ export function createClusterQueue(
     return response.candidates.some((part) => part.id === id);
   }
 
-  const act: QueueService['act'] = async ({ keepsQuarantine, ...request }, by) => {
+  const act: QueueService['act'] = async ({ preserveQuarantine, ...request }, actor) => {
     const located = await locate(isQuarantineAction(request.act) ? 'held' : 'queued', request.id);
-    if (request.act === 'retry' && keepsQuarantine && (await isQuarantined(located)))
+    if (request.act === 'retry' && preserveQuarantine && (await isQuarantined(located)))
       throw new AdminRefusal('not-allowed', 'queue.inQuarantine');
     const resolved = { ...request, id: located.id };
-    if (located.node === null) return localQueue.act(resolved, by);
-    const response = await queryOwner(located, ACT_ON_MESSAGE, { request: resolved, by });
+    if (located.node === null) return localQueue.act(resolved, actor);
+    const response = await queryOwner(located, ACT_ON_MESSAGE, { request: resolved, by: actor });
     return response.outcome;
   };
 
@@ -182,12 +182,12 @@ export function createClusterQueue(
       );
       return { ...mergeQueueLists(lists, query), ...gaps };
     },
-    async actOnDomain(request, by) {
-      await localQueue.recordForDomain(request, by);
+    async actOnDomain(request, actor) {
+      await localQueue.recordForDomain(request, actor);
       const [local, responses] = await Promise.all([
-        localQueue.applyForDomain(request, by),
+        localQueue.applyForDomain(request, actor),
         gateways.queryAll((node) =>
-          sendRequest(peerClient, node, ACT_ON_DOMAIN, { request, by }, PEER_ACTION_TIMEOUT_MS),
+          sendRequest(peerClient, node, ACT_ON_DOMAIN, { request, by: actor }, PEER_ACTION_TIMEOUT_MS),
         ),
       ]);
       const results = [{ name: gateways.self().name, messages: local }];
@@ -219,17 +219,17 @@ export function createClusterQueue(
       const response = await queryOwner(located, GET_OUTLINE, { holdId: located.id });
       return response.outline;
     },
-    async preview(holdId, by) {
+    async preview(holdId, actor) {
       const located = await locate('held', holdId);
-      if (located.node === null) return localQueue.preview(holdId, by);
-      const response = await queryOwner(located, GET_PREVIEW, { holdId, by }, PREVIEW_TIMEOUT_MS);
+      if (located.node === null) return localQueue.preview(holdId, actor);
+      const response = await queryOwner(located, GET_PREVIEW, { holdId, by: actor }, PREVIEW_TIMEOUT_MS);
       return response.preview;
     },
     act,
-    async actOnMany({ ids, ...request }, by) {
+    async actOnMany({ ids, ...request }, actor) {
       const actOn = (id: string): Promise<ActionResult> => {
         // Two parts of one message are recorded in the same stream, so each needs its own request ID.
-        const step: Actor = metaForStep(by, id);
+        const step: Actor = metaForStep(actor, id);
         return act({ ...request, id }, step).then(
           (outcome) => ({ id, problem: null, ...(outcome && { outcome }) }),
           // Catch unexpected errors too: the caller must still learn what happened to the other messages.
@@ -253,26 +253,30 @@ export function withReleaseApproval(queue: QueueService, deps: ServiceDeps): Que
   function withApprovalIfRequired<T>(
     action: string,
     ids: readonly string[],
-    by: Actor,
+    actor: Actor,
     run: () => Promise<T>,
   ): Promise<T> {
-    const releases = action === 'release' || action === 'pastRule';
+    const isRelease = action === 'release' || action === 'pastRule';
     // Use the read model only, so that messages can be released while the ledger is down.
-    if (!releases || !deps.models.approvals.isRequiredFor('release-held-mail')) return run();
+    if (!isRelease || !deps.models.approvals.isRequiredFor('release-held-mail')) return run();
     const messageIds = [...new Set(ids)].sort().join(', ');
     const about = { [action === 'pastRule' ? 'pastRule' : 'mails']: messageIds };
-    return withApproval(deps, { act: 'release-held-mail', about }, by, run);
+    return withApproval(deps, { kind: 'release-held-mail', about }, actor, run);
   }
   const restrictRetry = <Request>(request: Request): Request =>
     deps.models.approvals.isRequiredFor('release-held-mail')
-      ? { ...request, keepsQuarantine: true }
+      ? { ...request, preserveQuarantine: true }
       : request;
   return {
     ...queue,
-    act: (request, by) =>
-      withApprovalIfRequired(request.act, [request.id], by, () => queue.act(restrictRetry(request), by)),
-    actOnMany: (request, by) =>
-      withApprovalIfRequired(request.act, request.ids, by, () => queue.actOnMany(restrictRetry(request), by)),
+    act: (request, actor) =>
+      withApprovalIfRequired(request.act, [request.id], actor, () =>
+        queue.act(restrictRetry(request), actor),
+      ),
+    actOnMany: (request, actor) =>
+      withApprovalIfRequired(request.act, request.ids, actor, () =>
+        queue.actOnMany(restrictRetry(request), actor),
+      ),
   };
 }
 
@@ -301,18 +305,20 @@ export function queueHandlers(localQueue: LocalQueue): PeerHandler[] {
     queueHandler(LIST_QUEUED, async ({ question: listQuery }) => ({
       queued: await localQueue.listQueued(listQuery),
     })),
-    queueHandler(ACT_ON_DOMAIN, async ({ request, by }) => ({
+    queueHandler(ACT_ON_DOMAIN, async ({ request, by: actor }) => ({
       done: true as const,
-      messages: await localQueue.applyForDomain(request, by),
+      messages: await localQueue.applyForDomain(request, actor),
     })),
     queueHandler(FIND_CANDIDATES, async ({ where: location, typed: idPrefix }) => ({
       candidates: localQueue.findCandidates(location, idPrefix).slice(0, CANDIDATES_MAX),
     })),
     queueHandler(GET_OUTLINE, async ({ holdId }) => ({ outline: await localQueue.outline(holdId) })),
-    queueHandler(GET_PREVIEW, async ({ holdId, by }) => ({ preview: await localQueue.preview(holdId, by) })),
-    queueHandler(ACT_ON_MESSAGE, async ({ request, by }) => ({
+    queueHandler(GET_PREVIEW, async ({ holdId, by: actor }) => ({
+      preview: await localQueue.preview(holdId, actor),
+    })),
+    queueHandler(ACT_ON_MESSAGE, async ({ request, by: actor }) => ({
       done: true as const,
-      outcome: await localQueue.act({ ...request, text: request.text ?? '' }, by),
+      outcome: await localQueue.act({ ...request, text: request.text ?? '' }, actor),
     })),
   ];
 }

@@ -29,7 +29,7 @@ export async function holdMessagesForKey(
   queue: Pick<QueueService, 'listQueuedEverywhere' | 'actOnMany'>,
   traces: Pick<ClusterTraces, 'get'>,
   key: WithdrawnKey,
-  by: Actor,
+  actor: Actor,
 ): Promise<KeyHolds> {
   const pages: ClusterQueueList[] = [];
   for (const search of [key.id, ...key.owners]) {
@@ -60,7 +60,7 @@ export async function holdMessagesForKey(
   const ids: string[] = [];
   for (const row of new Map(pages.flatMap(({ rows }) => rows.map((row) => [row.queueId, row]))).values())
     if (await isAffected(row)) ids.push(row.queueId);
-  const results = await queue.actOnMany({ act: 'stop', ids }, by);
+  const results = await queue.actOnMany({ act: 'stop', ids }, actor);
   return {
     onHold: results.flatMap(({ id, problem }) => (problem === null ? [id] : [])),
     failed: results.flatMap(({ id, problem }) => (problem === null ? [] : [{ id, problem }])),

@@ -8,10 +8,10 @@
 import {
   domainQueueStream,
   type MessageAction,
-  mailStream,
   messageActionsDecider,
+  messageStream,
 } from '#domain/mail/message-actions.ts';
-import type { MailOutline } from '#domain/mail/quarantine/mail-outline.ts';
+import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts';
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import type { QuarantineActionRecord } from '#node/admin/features/mail/messages/trace-records.ts';
@@ -33,7 +33,7 @@ import {
 import { listQueue, listWhenJournaled } from '#node/storage/queue/queue-listing.ts';
 import {
   deleteQuarantineEntry,
-  isHoldId,
+  isQuarantineId,
   type ReleaseRequest,
   requestRelease,
 } from '#node/storage/spool/quarantine-folder.ts';
@@ -169,12 +169,12 @@ export function createLocalQueue(
   }
 
   /** Records an action that has already run and must appear in the audit log. */
-  async function recordAfterwards(record: () => Promise<unknown>, id: string, by: Actor): Promise<void> {
+  async function recordAfterwards(record: () => Promise<unknown>, id: string, actor: Actor): Promise<void> {
     try {
       await record();
     } catch (error) {
       const { message } = error as Error;
-      log.error({ id, by: by.actor, reason: by.reason, error: message }, 'done, not recorded');
+      log.error({ id, by: actor.actor, reason: actor.reason, error: message }, 'done, not recorded');
       throw new AdminRefusal('unavailable', 'queue.notRecorded', { cause: error as Error });
     }
   }
@@ -182,33 +182,36 @@ export function createLocalQueue(
   async function recordAction(
     type: MessageAction['type'],
     { id, sender, recipients }: RecordedPart,
-    by: Actor,
+    actor: Actor,
     skippedRule: string | null = null,
   ): Promise<void> {
-    const details = { part: id, sender, recipients, at: by.atMs };
+    const details = { part: id, sender, recipients, at: actor.atMs };
     const action =
       type === 'HeldMailReleased' ? { type, pastRule: skippedRule, ...details } : { type, ...details };
-    const command = { type: 'RecordAction', act: action } as const;
-    await perform(deps, messageActionsDecider, mailStream(extractSpoolId(id) ?? id), command, by);
+    const command = { type: 'RecordAction', action } as const;
+    await perform(deps, messageActionsDecider, messageStream(extractSpoolId(id) ?? id), command, actor);
   }
 
   /** Harmless actions run even while the event log is not writable, because mail must keep flowing. The trace still shows them. */
-  async function tryRecording(record: () => Promise<unknown>, type: string, id: string, by: Actor) {
+  async function tryRecording(record: () => Promise<unknown>, type: string, id: string, actor: Actor) {
     try {
       await record();
     } catch (error) {
       if (!(error instanceof AdminRefusal) || error.code === 'ends-downgrade') throw error;
-      log.warn({ type, id, by: by.actor, reason: by.reason, error: error.message }, 'done, not recorded');
+      log.warn(
+        { type, id, by: actor.actor, reason: actor.reason, error: error.message },
+        'done, not recorded',
+      );
     }
   }
 
-  const recordIfPossible = (type: MessageAction['type'], part: RecordedPart, by: Actor): Promise<void> =>
-    tryRecording(() => recordAction(type, part, by), type, part.id, by);
+  const recordIfPossible = (type: MessageAction['type'], part: RecordedPart, actor: Actor): Promise<void> =>
+    tryRecording(() => recordAction(type, part, actor), type, part.id, actor);
 
   async function actOnQueued(
     action: QueuedAction,
     { id: input, text }: ActionRequest,
-    by: Actor,
+    actor: Actor,
   ): Promise<undefined> {
     await listWhenJournaled(layout);
     const resolved = resolveShortId(input, listQueuedParts(), 'queue.notFound');
@@ -219,17 +222,17 @@ export function createLocalQueue(
       throw new AdminRefusal(...OUTCOME_REFUSALS['no-sender']);
     const isIrreversible = action === 'remove' || action === 'giveBack';
     const record = (): Promise<unknown> =>
-      (isIrreversible ? recordAction : recordIfPossible)(EVENTS[action], part, by);
+      (isIrreversible ? recordAction : recordIfPossible)(EVENTS[action], part, actor);
     let outcome: Outcome;
     if (spooled) {
       // Unlike `send`, `protect` may decline. A recorded deletion would then still apply after a takeover.
       if (isIrreversible) await requireWritableLog();
       checkLogFormatFor(deps, EVENTS[action]);
-      outcome = await applyToSpooled(spoolPorts, spooled, { act: action, text }, by);
-      if (outcome === 'done' || outcome === 'saved') await recordAfterwards(record, part.id, by);
+      outcome = await applyToSpooled(spoolPorts, spooled, { act: action, text }, actor);
+      if (outcome === 'done' || outcome === 'saved') await recordAfterwards(record, part.id, actor);
     } else {
       await record();
-      const args = { queueId: part.id, by: by.actor, reason: by.reason, ...(text ? { text } : {}) };
+      const args = { queueId: part.id, by: actor.actor, reason: actor.reason, ...(text ? { text } : {}) };
       const result = await runQueueCommand(layout, { command: COMMANDS[action], ...args }, Date.now());
       outcome = (Object.keys(result ?? {}) as CommandOutcome[])[0] ?? 'pending';
     }
@@ -239,18 +242,18 @@ export function createLocalQueue(
   }
 
   /** Resolves to null if the command is on disk but `send` has not reported its result. */
-  async function applyForDomain(request: DomainActionRequest, by: Actor): Promise<CommandResult | null> {
+  async function applyForDomain(request: DomainActionRequest, actor: Actor): Promise<CommandResult | null> {
     const { act: action, domain, text } = request;
     // The spool comes first: what leaves it meanwhile is then in the queue.
-    const spooled = await applyToSpooledDomain(spoolPorts, await spool.list(), request, by);
-    const args = { domain, by: by.actor, reason: by.reason, ...(text ? { text } : {}) };
+    const spooled = await applyToSpooledDomain(spoolPorts, await spool.list(), request, actor);
+    const args = { domain, by: actor.actor, reason: actor.reason, ...(text ? { text } : {}) };
     const command = { command: 'each', act: COMMANDS[action], ...args } as const;
     const result = await runQueueCommand(layout, command, Date.now());
     return result && sumCommandResults([spooled, result]);
   }
 
   /** Called only on the gateway where the command was issued. */
-  async function recordForDomain({ act: action, domain }: DomainActionRequest, by: Actor): Promise<void> {
+  async function recordForDomain({ act: action, domain }: DomainActionRequest, actor: Actor): Promise<void> {
     const spooled = await spool.list();
     const listing = await listWhenJournaled(layout);
     const messageCount = buildQueuedList(listing, { ...NO_QUEUE_FILTERS, domain }, spooled).total;
@@ -259,24 +262,24 @@ export function createLocalQueue(
       act: action,
       domain,
       mails: messageCount,
-      at: by.atMs,
+      at: actor.atMs,
     } as const;
     const stream = domainQueueStream(domain.toLowerCase());
     const record = () =>
-      perform(deps, messageActionsDecider, stream, { type: 'RecordAction', act: details }, by);
+      perform(deps, messageActionsDecider, stream, { type: 'RecordAction', action: details }, actor);
     if (action === 'remove' || action === 'giveBack') await record();
-    else await tryRecording(record, action, domain, by);
+    else await tryRecording(record, action, domain, actor);
   }
 
   async function actOnQuarantined(
     action: QuarantineAction,
     { id, text = '' }: ActionRequest,
-    by: Actor,
+    actor: Actor,
   ): Promise<ReleaseOutcome | undefined> {
     const part = resolveShortId(id, findQuarantinedParts(id), 'quarantine.notFound');
     if (part.isInQueue) {
       if (action === 'pastRule') throw new AdminRefusal('not-allowed', 'quarantine.nothingToSkip');
-      await actOnQueued(EQUIVALENT_QUEUE_ACTIONS[action], { act: action, id: part.id, text }, by);
+      await actOnQueued(EQUIVALENT_QUEUE_ACTIONS[action], { act: action, id: part.id, text }, actor);
       return action === 'drop'
         ? undefined
         : { end: action === 'release' ? 'queued' : 'bounced', rule: null, why: '' };
@@ -284,28 +287,28 @@ export function createLocalQueue(
     const requestedAtMs = Date.now();
     switch (action) {
       case 'release':
-        await recordIfPossible('HeldMailReleased', part, by);
+        await recordIfPossible('HeldMailReleased', part, actor);
         release(part, { pastRule: null });
         break;
       case 'pastRule':
         if (part.rule === null) throw new AdminRefusal('not-allowed', 'quarantine.nothingToSkip');
-        await recordAction('HeldMailReleased', part, by, part.rule);
+        await recordAction('HeldMailReleased', part, actor, part.rule);
         release(part, { pastRule: part.rule });
         break;
       case 'sendBack':
         if (part.kind === 'damaged') throw new AdminRefusal('not-allowed', 'quarantine.unreadableForBounce');
         if (part.sender === '') throw new AdminRefusal('not-allowed', 'quarantine.noSender');
-        await recordAction('HeldMailReturned', part, by);
+        await recordAction('HeldMailReturned', part, actor);
         release(part, { pastRule: null, sendBack: { text } });
         break;
       case 'drop':
-        await recordAction('HeldMailDropped', part, by);
+        await recordAction('HeldMailDropped', part, actor);
         if (!deleteQuarantineEntry(layout, part.holdId))
           throw new AdminRefusal('conflict', 'quarantine.beingReleased');
         break;
     }
     const { holdId, spoolId, recipients } = part;
-    const { actor, reason, atMs } = by;
+    const { actor: actorName, reason, atMs } = actor;
     const record = {
       event: 'acted',
       act: TRACED_ACTIONS[action],
@@ -313,7 +316,7 @@ export function createLocalQueue(
       spoolId,
       holdId,
       recipients,
-      by: actor,
+      by: actorName,
       reason,
     };
     deps.journal.write(record satisfies Omit<QuarantineActionRecord, 'event'> & { event: string });
@@ -352,37 +355,37 @@ export function createLocalQueue(
       const parts: MessageCandidate[] = location === 'held' ? findQuarantinedParts(input) : listQueuedParts();
       return matchShortId(input, parts).map(({ id, recipients }) => ({ id, recipients }));
     },
-    async outline(input: string): Promise<MailOutline> {
+    async outline(input: string): Promise<MessageOutline> {
       const { holdId, isInQueue } = resolveShortId(input, findQuarantinedParts(input), 'quarantine.notFound');
       if (isInQueue) throw new AdminRefusal('not-allowed', 'quarantine.processedNoOutline');
       return deps.quarantine.outline({ holdId }).catch((error: Error) => {
         throw error instanceof IpcError ? toReadRefusal(error) : error;
       });
     },
-    async preview(holdId: string, by: Actor): Promise<MessagePreview> {
+    async preview(holdId: string, actor: Actor): Promise<MessagePreview> {
       const row = findQuarantineRow(layout, holdId);
       if (row === null) throw new AdminRefusal('unknown', 'quarantine.notFound');
       // `protect` compares the event's time with this gateway's clock.
-      await recordAction('HeldMailPreviewed', { ...row, id: holdId }, { ...by, atMs: Date.now() });
-      return deps.quarantine.preview({ holdId, requestId: by.requestId }).catch((error: Error) => {
+      await recordAction('HeldMailPreviewed', { ...row, id: holdId }, { ...actor, atMs: Date.now() });
+      return deps.quarantine.preview({ holdId, requestId: actor.requestId }).catch((error: Error) => {
         throw error instanceof IpcError ? toReadRefusal(error) : error;
       });
     },
-    act: (request: ActionRequest, by: Actor): Promise<ReleaseOutcome | undefined> =>
+    act: (request: ActionRequest, actor: Actor): Promise<ReleaseOutcome | undefined> =>
       isQuarantineAction(request.act)
-        ? actOnQuarantined(request.act, request, by)
-        : actOnQueued(request.act, request, by),
+        ? actOnQuarantined(request.act, request, actor)
+        : actOnQueued(request.act, request, actor),
   };
 }
 
 /** Why a quarantined message cannot be previewed, or null if it can. */
 export function previewProblem({ holdId, kind }: QuarantineRow): AdminRefusal | null {
   if (kind === 'damaged') return new AdminRefusal('not-allowed', 'quarantine.damagedNoPreview');
-  return isHoldId(holdId) ? null : new AdminRefusal('not-allowed', 'quarantine.processedNoPreview');
+  return isQuarantineId(holdId) ? null : new AdminRefusal('not-allowed', 'quarantine.processedNoPreview');
 }
 
 /** A message that was not found may be on a gateway that did not respond. */
-export const withSilentGateways = (problem: RefusalText, gateways: readonly string[]): RefusalText =>
+export const withUnreachableGateways = (problem: RefusalText, gateways: readonly string[]): RefusalText =>
   gateways.length > 0 ? refusalText('queue.gatewaysNotResponding', { problem, gateways }) : problem;
 
 function toReadRefusal(error: IpcError): Error {

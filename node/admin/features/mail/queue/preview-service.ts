@@ -6,7 +6,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { loadSetting } from '#node/storage/ledger/execute.ts';
-import { previewProblem, withSilentGateways } from './local-queue.ts';
+import { previewProblem, withUnreachableGateways } from './local-queue.ts';
 import { quarantineQuerySchema } from './queue-protocol.ts';
 import type { QuarantineRow, QueueService } from './queue-types.ts';
 
@@ -30,7 +30,10 @@ export function createPreviewService(
       (item) => item.holdId === holdId && (organisation ?? item.organisation) === item.organisation,
     );
     if (!row)
-      throw new AdminRefusal('unknown', withSilentGateways(refusalText('quarantine.notFound'), unreachable));
+      throw new AdminRefusal(
+        'unknown',
+        withUnreachableGateways(refusalText('quarantine.notFound'), unreachable),
+      );
     const problem = previewProblem(row);
     if (problem) throw problem;
     return row;
@@ -38,8 +41,8 @@ export function createPreviewService(
 
   return {
     resolveTarget,
-    async show(request: PreviewTarget, by: Actor): Promise<MessagePreview> {
-      return deps.queue.preview((await resolveTarget(request)).holdId, by);
+    async show(request: PreviewTarget, actor: Actor): Promise<MessagePreview> {
+      return deps.queue.preview((await resolveTarget(request)).holdId, actor);
     },
   };
 }

@@ -30,14 +30,14 @@ export function createDigestService(deps: ServiceDeps): DigestService {
   return {
     digest: async () =>
       (await loadState(deps.ledger, quarantineDigestDecider, QUARANTINE_DIGEST_STREAM)).settings,
-    async setDigest(settings, by) {
+    async setDigest(settings, actor) {
       const external = settings?.to.filter((address) => deps.models.users.findDomain(address) === null) ?? [];
       // The digest names senders and recipients and is sent unencrypted, so it must stay internal.
       if (external.length > 0)
         throw new AdminRefusal('not-allowed', 'quarantine.externalRecipients', { addresses: external });
-      const setAt = toWallTime(by.atMs, settings?.zone ?? 'UTC');
-      const command = { type: 'SetHeldDigest', settings, setAt } as const;
-      await perform(deps, quarantineDigestDecider, QUARANTINE_DIGEST_STREAM, command, by);
+      const setAt = toWallTime(actor.atMs, settings?.zone ?? 'UTC');
+      const command = { type: 'SetQuarantineDigest', settings, setAt } as const;
+      await perform(deps, quarantineDigestDecider, QUARANTINE_DIGEST_STREAM, command, actor);
     },
   };
 }

@@ -6,7 +6,7 @@
  */
 
 import { z } from 'zod';
-import type { MailOutline } from '#domain/mail/quarantine/mail-outline.ts';
+import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts';
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import { QUARANTINE_KINDS } from '#domain/mail/quarantine/quarantine-kind.ts';
 import type { RefusalCode } from '#node/admin/server/api/admin-request.ts';
@@ -122,7 +122,7 @@ export const FIND_CANDIDATES = definePeerRequest(
 export const GET_OUTLINE = definePeerRequest(
   'outline',
   z.strictObject({ holdId: messageIdInput }),
-  orRefusal({ outline: objectWithArray<MailOutline>('parts') }),
+  orRefusal({ outline: objectWithArray<MessageOutline>('parts') }),
 );
 
 export const GET_PREVIEW = definePeerRequest(

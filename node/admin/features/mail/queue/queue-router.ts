@@ -6,19 +6,19 @@
 import { z } from 'zod';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
-import { routeName } from '#domain/policy/route-name.ts';
+import { routeNameSchema } from '#domain/policy/route-name.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
-import { exposure } from '#node/admin/server/api/exposure.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { dataExport, listExport } from '#node/admin/server/api/procedure-meta.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
-  read,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { messageIdInput, quarantineQuerySchema, queuedQuerySchema } from './queue-protocol.ts';
 import { DOMAIN_ACTIONS, QUARANTINE_ACTIONS, QUEUED_ACTIONS, type QueuedAction } from './queue-types.ts';
@@ -26,10 +26,10 @@ import { DOMAIN_ACTIONS, QUARANTINE_ACTIONS, QUEUED_ACTIONS, type QueuedAction }
 const BULK_IDS_MAX = 500; // Messages per request; each is recorded separately.
 const TEXT_CHARS_MAX = 300; // A sentence for the sender.
 
-const mailAddress = line(320).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, FIELD_MESSAGES.email);
+const mailAddress = singleLineString(320).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, FIELD_MESSAGES.email);
 
 /** `example.org`, or `.example.org` to include subdomains. */
-const queueDomain = line(255).transform((text, context) => {
+const queueDomain = singleLineString(255).transform((text, context) => {
   const domain = canonicalDomain(text.trim().replace(/^[.@]+/, ''));
   if (domain !== null) return `${/^\s*\./.test(text) ? '.' : ''}${domain}`;
   context.addIssue({ code: 'custom', message: FIELD_MESSAGES.domain });
@@ -38,7 +38,7 @@ const queueDomain = line(255).transform((text, context) => {
 
 const digestSettings = z.strictObject({
   time: z.string().regex(/^(?:[01]\d|2[0-3]):[0-5]\d$/, FIELD_MESSAGES.timeOfDay),
-  zone: line(60).min(1),
+  zone: singleLineString(60).min(1),
   to: z.array(mailAddress).min(1).max(20),
 });
 
@@ -52,7 +52,7 @@ const domainCommand = z
     act: z.enum(DOMAIN_ACTIONS),
     domain: queueDomain,
     reason: optionalReason,
-    text: line(TEXT_CHARS_MAX).default(''),
+    text: singleLineString(TEXT_CHARS_MAX).default(''),
   })
   .refine(hasRequiredReason, NEEDS_REASON);
 
@@ -60,7 +60,7 @@ const domainCommand = z
 const retryRestriction = ({ caller }: AdminContext) =>
   caller?.procedures.has('queue.release') || caller?.procedures.has('queue.actOnHeld')
     ? {}
-    : { keepsQuarantine: true };
+    : { preserveQuarantine: true };
 
 const exportFlag = {
   /** Set it on every page of an export, so that the audit log records the export. */
@@ -68,17 +68,20 @@ const exportFlag = {
 };
 
 const actOnQueued = (act: QueuedAction) =>
-  change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+  mutationProcedure({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ queueId: messageIdInput, reason: act === 'stop' ? optionalReason : reason }))
     .mutation(async ({ ctx, input }) => {
       await ctx.services.queue.act({ act, id: input.queueId }, actorFromContext(ctx, input.reason));
     });
 
 export const queueRouter = router({
-  list: read({ access: 'queue', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.queue.list(),
-  ),
-  retry: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+  list: queryProcedure({
+    access: 'queue',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.queue.list()),
+  retry: mutationProcedure({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ queueId: messageIdInput, reason: optionalReason }))
     .mutation(async ({ ctx, input }) => {
       await ctx.services.queue.act(
@@ -86,19 +89,26 @@ export const queueRouter = router({
         actorFromContext(ctx, input.reason),
       );
     }),
-  queuedEverywhere: read({
+  queuedEverywhere: queryProcedure({
     access: 'queue',
     scope: 'gateway',
-    past: false,
+    supportsPastView: false,
     discloses: listExport('search', 'domain', 'sender', 'state'),
   })
     .input(queuedQuerySchema.extend(exportFlag))
     .query(({ ctx, input: { isExport: _, ...input } }) => ctx.services.queue.listQueuedEverywhere(input)),
-  explainRoute: read({ access: 'queue', scope: 'gateway', past: false, discloses: 'nothing' })
-    .input(z.strictObject({ address: mailAddress, via: routeName.optional() }))
+  explainRoute: queryProcedure({
+    access: 'queue',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  })
+    .input(z.strictObject({ address: mailAddress, via: routeNameSchema.optional() }))
     .query(({ ctx, input }) => ctx.services.queue.explainRoute(input.address, input.via)),
-  giveBack: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ queueId: messageIdInput, reason, text: line(TEXT_CHARS_MAX).default('') }))
+  giveBack: mutationProcedure({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+    .input(
+      z.strictObject({ queueId: messageIdInput, reason, text: singleLineString(TEXT_CHARS_MAX).default('') }),
+    )
     .mutation(async ({ ctx, input: { queueId, reason: auditReason, text } }) => {
       await ctx.services.queue.act(
         { act: 'giveBack', id: queueId, text },
@@ -106,11 +116,11 @@ export const queueRouter = router({
       );
     }),
   /** Runs a command for a domain on all gateways, and returns what it did. */
-  applyToDomain: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+  applyToDomain: mutationProcedure({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(domainCommand)
     .mutation(forwardTo((services) => services.queue.actOnDomain)),
   /** The same as `applyToDomain`, but returns only the names of the gateways that did not respond. */
-  actOnDomain: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+  actOnDomain: mutationProcedure({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(domainCommand)
     .mutation(async ({ ctx, input: { reason: auditReason, ...request } }) => {
       const { silent: unreachable } = await ctx.services.queue.actOnDomain(
@@ -122,14 +132,14 @@ export const queueRouter = router({
   stop: actOnQueued('stop'),
   remove: actOnQueued('remove'),
   /** Applies an action to several queued messages and returns the result for each. */
-  actOnQueued: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+  actOnQueued: mutationProcedure({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(
       z
         .strictObject({
           act: z.enum(QUEUED_ACTIONS),
           queueIds: z.array(messageIdInput).min(1).max(BULK_IDS_MAX),
           reason: optionalReason,
-          text: line(TEXT_CHARS_MAX).default(''),
+          text: singleLineString(TEXT_CHARS_MAX).default(''),
         })
         .refine(hasRequiredReason, NEEDS_REASON),
     )
@@ -139,36 +149,39 @@ export const queueRouter = router({
         actorFromContext(ctx, auditReason),
       ),
     ),
-  held: read({ access: 'queue', scope: 'organisation', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.queue.listQuarantined(),
-  ),
-  heldEverywhere: read({
+  held: queryProcedure({
     access: 'queue',
     scope: 'organisation',
-    past: false,
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.queue.listQuarantined()),
+  heldEverywhere: queryProcedure({
+    access: 'queue',
+    scope: 'organisation',
+    supportsPastView: false,
     discloses: listExport('search', 'kind', 'rule', 'sender', 'recipient', 'beforeMs', 'organisation'),
   })
     .input(quarantineQuerySchema.extend(exportFlag))
     .query(({ ctx, input: { isExport: _, ...input } }) =>
       ctx.services.queue.listQuarantinedEverywhere(input),
     ),
-  outline: read({
+  outline: queryProcedure({
     access: 'queue',
     scope: 'organisation',
-    past: false,
+    supportsPastView: false,
     discloses: dataExport('holdId'), // The subject and attachment names of a quarantined message.
-    exposes: 'view-subject',
+    sensitiveAction: 'view-subject',
   })
     .input(z.strictObject({ holdId: messageIdInput }))
     .query(({ ctx, input }) => ctx.services.queue.outline(input.holdId)),
   /** Returns the header, text and attachments of a quarantined message as plain text. `holdId` is the full ID. */
-  preview: change({
+  preview: mutationProcedure({
     access: 'quarantined-content',
     scope: 'organisation',
     discloses: { recordedAs: 'HeldMailPreviewed' },
     dangerous: true,
-    costly: true,
-    exposes: exposure<{ holdId: string }>('preview-message', {
+    expensive: true,
+    sensitiveAction: defineExposure<{ holdId: string }>('preview-message', {
       async describe({ holdId }, { preview }) {
         const { sender, recipients, rule } = await preview.resolveTarget({ holdId });
         return { message: holdId, sender, recipients, ...(rule !== null && { rule }) };
@@ -177,11 +190,11 @@ export const queueRouter = router({
   })
     .input(z.strictObject({ holdId: messageIdInput, reason }))
     .mutation(forwardTo((services) => services.preview.show)),
-  release: change({
+  release: mutationProcedure({
     access: 'queue',
     scope: 'organisation',
     discloses: 'nothing',
-    exposes: 'release-held-mail',
+    sensitiveAction: 'release-held-mail',
   })
     .input(
       z
@@ -201,26 +214,29 @@ export const queueRouter = router({
         actorFromContext(ctx, auditReason),
       );
     }),
-  drop: change({ access: 'queue', scope: 'organisation', discloses: 'nothing' })
+  drop: mutationProcedure({ access: 'queue', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ holdId: messageIdInput, reason }))
     .mutation(async ({ ctx, input }) => {
       await ctx.services.queue.act({ act: 'drop', id: input.holdId }, actorFromContext(ctx, input.reason));
     }),
-  digest: read({ access: 'queue', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.queue.digest(),
-  ),
-  setDigest: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+  digest: queryProcedure({
+    access: 'queue',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.queue.digest()),
+  setDigest: mutationProcedure({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ settings: digestSettings.nullable(), reason: optionalReason }))
     .mutation(({ ctx, input }) =>
       ctx.services.queue.setDigest(input.settings, actorFromContext(ctx, input.reason)),
     ),
   /** Applies an action to several quarantined messages and returns the result for each. */
-  actOnHeld: change({
+  actOnHeld: mutationProcedure({
     access: 'queue',
     scope: 'organisation',
     discloses: 'nothing',
     approval: 'release-held-mail',
-    exposes: exposure<{ act: string }>('release-held-mail', {
+    sensitiveAction: defineExposure<{ act: string }>('release-held-mail', {
       when: ({ act }) => act === 'release' || act === 'pastRule',
     }),
   })
@@ -230,7 +246,7 @@ export const queueRouter = router({
           act: z.enum(QUARANTINE_ACTIONS),
           holdIds: z.array(messageIdInput).min(1).max(BULK_IDS_MAX),
           reason: optionalReason,
-          text: line(TEXT_CHARS_MAX).default(''),
+          text: singleLineString(TEXT_CHARS_MAX).default(''),
         })
         .refine(({ act, reason: auditReason }) => auditReason !== '' || act === 'release', {
           path: ['reason'],

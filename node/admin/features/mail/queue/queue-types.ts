@@ -1,6 +1,6 @@
 /** Queued and quarantined messages in the admin API. */
 
-import type { MailOutline } from '#domain/mail/quarantine/mail-outline.ts';
+import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts';
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { DigestSettings } from '#domain/mail/quarantine/quarantine-digest.ts';
 import type { QuarantineKind } from '#domain/mail/quarantine/quarantine-kind.ts';
@@ -167,7 +167,7 @@ export interface ActionRequest {
   /** For `sendBack` and `giveBack`, the bounce text. If empty, the default text is used. */
   readonly text?: string;
   /** For `retry`: reject an undeliverable message, which is in the queue and also in quarantine. */
-  readonly keepsQuarantine?: boolean;
+  readonly preserveQuarantine?: boolean;
 }
 
 export const DOMAIN_ACTIONS = ['retry', 'stop', 'resume', 'remove', 'giveBack'] as const;
@@ -218,21 +218,21 @@ export interface QueueService {
   listQueuedEverywhere(query: QueuedQuery): Promise<ClusterQueueList>;
   /** Uses this gateway's settings. */
   explainRoute(address: string, via?: string): Promise<RouteExplanation>;
-  actOnDomain(request: DomainActionRequest, by: Actor): Promise<DomainActionResult>;
+  actOnDomain(request: DomainActionRequest, actor: Actor): Promise<DomainActionResult>;
   /** This gateway's quarantined messages. */
   listQuarantined(): Promise<readonly QuarantineRow[]>;
   listQuarantinedEverywhere(query: QuarantineQuery): Promise<ClusterQuarantineList>;
-  outline(holdId: string): Promise<MailOutline>;
+  outline(holdId: string): Promise<MessageOutline>;
   /** Takes a full ID, and records the preview first. */
-  preview(holdId: string, by: Actor): Promise<MessagePreview>;
+  preview(holdId: string, actor: Actor): Promise<MessagePreview>;
   /** Resolves when the change is on disk. A command for a queued message is rejected, with the reason, unless it took effect. */
-  act(request: ActionRequest, by: Actor): Promise<ReleaseOutcome | undefined>;
+  act(request: ActionRequest, actor: Actor): Promise<ReleaseOutcome | undefined>;
   /** The settings of the daily quarantine digest; null if it is off. */
   digest(): Promise<DigestSettings | null>;
-  setDigest(settings: DigestSettings | null, by: Actor): Promise<void>;
+  setDigest(settings: DigestSettings | null, actor: Actor): Promise<void>;
   /** A failure for one message does not stop the others. */
   actOnMany(
     request: Omit<ActionRequest, 'id'> & { readonly ids: readonly string[] },
-    by: Actor,
+    actor: Actor,
   ): Promise<ActionResult[]>;
 }

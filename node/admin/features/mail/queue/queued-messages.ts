@@ -77,7 +77,7 @@ export const createUnreadRow = (queueId: string, nowMs: number): QueuedRow => ({
 export const pendingRecipients = (state: ListedMessage): string[] =>
   state.recipients.flatMap((item) => (item.state === 'waiting' ? [item.address] : []));
 
-const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
+const getDomain = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
 
 /** `example.org`, or `.example.org` to include subdomains. */
 function createDomainMatcher(pattern: string): (domain: string) => boolean {
@@ -88,7 +88,7 @@ function createDomainMatcher(pattern: string): (domain: string) => boolean {
 
 export function createAddressMatcher(pattern: string): (address: string) => boolean {
   const isSelected = createDomainMatcher(pattern);
-  return (address) => isSelected(domainOf(address));
+  return (address) => isSelected(getDomain(address));
 }
 
 export function buildQueuedList(
@@ -105,7 +105,7 @@ export function buildQueuedList(
   for (const state of withSpooled(journaled, spooled)) {
     if (stateFilter !== null && state.held !== (stateFilter === 'stopped')) continue;
     const waiting = pendingRecipients(state);
-    const selectedDomains = waiting.map(domainOf).filter(isSelected);
+    const selectedDomains = waiting.map(getDomain).filter(isSelected);
     if (domain !== '' && selectedDomains.length === 0) continue;
     if (!matchesSearch(sender, state.sender ?? '')) continue;
     const { queueId, lastAnswer, encryptedTo = [] } = state;

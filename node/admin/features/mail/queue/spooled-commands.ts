@@ -11,7 +11,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { CommandOutcome, CommandResult } from '#node/storage/queue/queue-command.ts';
 import {
-  buildHoldId,
+  buildQuarantineId,
   deleteQuarantineEntry,
   isBeingReleased,
   requestRelease,
@@ -43,21 +43,21 @@ export async function applyToSpooled(
   ports: SpooledCommandPorts,
   message: SpooledMessage,
   { act: action, text = '' }: Command,
-  by: Actor,
+  actor: Actor,
 ): Promise<CommandOutcome> {
   const { layout, protect } = ports;
   const { spoolId } = message;
-  const { actor, reason } = by;
+  const { actor: actorName, reason } = actor;
   const recipients = pendingRecipients(message);
-  const holdId = message.holdId ?? buildHoldId(spoolId, recipients);
+  const holdId = message.holdId ?? buildQuarantineId(spoolId, recipients);
   const atMs = Date.now(); // Earlier than the decision that the action causes.
   const traceAction = (tracedAction: QuarantineActionRecord['act']): CommandOutcome => {
-    const record = { act: tracedAction, atMs, spoolId, holdId, recipients, by: actor, reason };
+    const record = { act: tracedAction, atMs, spoolId, holdId, recipients, by: actorName, reason };
     ports.journal.write({ event: 'acted', ...record } satisfies QuarantineActionRecord);
     return 'done';
   };
   const withdraw = (mode: 'delete' | 'hold') =>
-    orFailed(protect.withdraw({ spoolId, act: mode, untilMs: Date.now() + WORKER_WAIT_MS }));
+    orFailed(protect.withdraw({ spoolId, action: mode, untilMs: Date.now() + WORKER_WAIT_MS }));
 
   if (action === 'retry' || action === 'resume') {
     if (message.held)
@@ -93,7 +93,7 @@ export async function applyToSpooledDomain(
   ports: SpooledCommandPorts,
   messages: readonly SpooledMessage[],
   { domain, ...command }: DomainActionRequest,
-  by: Actor,
+  actor: Actor,
 ): Promise<CommandResult> {
   const { act: action } = command;
   const isSelected = createAddressMatcher(domain);
@@ -102,7 +102,7 @@ export async function applyToSpooledDomain(
   const applyTo = async (message: SpooledMessage): Promise<CommandOutcome> => {
     if (message.recipients.length === 0) return 'unread';
     if (isIrreversible && !pendingRecipients(message).every(isSelected)) return 'mixed';
-    return performance.now() < deadlineMs ? applyToSpooled(ports, message, command, by) : 'busy';
+    return performance.now() < deadlineMs ? applyToSpooled(ports, message, command, actor) : 'busy';
   };
   const selected = messages.filter((message) => {
     const isSkipped = (action === 'retry' && message.held) || (action === 'resume' && !message.held);

@@ -33,7 +33,7 @@ export interface SpooledMessage extends ListedMessage {
 
 interface SpoolPorts {
   readonly layout: Layout;
-  readonly protect: Pick<SpoolCalls, 'waits' | 'envelopes'>;
+  readonly protect: Pick<SpoolCalls, 'listDeferred' | 'envelopes'>;
   readonly traces: Pick<LocalTraces, 'handleQuery'>;
 }
 
@@ -127,7 +127,8 @@ export function createSpoolView({ layout, protect, traces }: SpoolPorts) {
     listCached: (): SpooledMessage[] => buildEntries(spoolIds(), () => ''),
     /** With a large backlog, each call reads some more envelopes, oldest first. */
     async list(): Promise<SpooledMessage[]> {
-      const state = spoolIds().length > 0 ? await orNull(protect.waits({})) : { isPaused: false, waits: [] };
+      const state =
+        spoolIds().length > 0 ? await orNull(protect.listDeferred({})) : { isPaused: false, waits: [] };
       const waitReasons = new Map(
         state?.waits.flatMap(({ reason, spoolIds: ids }) => ids.map((id) => [id, reason])),
       );

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import type { AlertChannel } from '#domain/admin/operators/alert-channels.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
-import type { FlowTally } from '#node/admin/features/mail/messages/flow-tally.ts';
+import type { MailFlowCounters } from '#node/admin/features/mail/messages/flow-tally.ts';
 import { allAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
@@ -191,7 +191,7 @@ export function createAlertsJob(
   { settings }: ProcessContext,
   monitor: AlertMonitor,
   service: StatusService,
-  flow: Pick<FlowTally, 'recordQueueAge'>,
+  flow: Pick<MailFlowCounters, 'recordQueueAge'>,
 ): Job {
   const intervalMs = Math.max(POLL_MS_MIN, Math.min(POLL_MS_MAX, settings.alarms.raiseAfterMs / 2));
   async function status(nowMs: number) {

@@ -6,13 +6,13 @@
  */
 import { createHash, createHmac } from 'node:crypto';
 import type { AlertChannel } from '#domain/admin/operators/alert-channels.ts';
-import { openPassword } from '#node/admin/server/api/server-passwords.ts';
+import { unsealPassword } from '#node/admin/server/api/server-passwords.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { parseSyslogAddress } from '#node/platform/config/syslog-address.ts';
 import { findErrorInBody } from '#node/platform/fetch/error-body.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
-import { openSyslog } from '#node/platform/syslog/syslog-link.ts';
+import { openSyslog } from '#node/platform/syslog/syslog-connection.ts';
 import { type EmailDeps, sendAlertEmail } from './alert-emails.ts';
 import { type AlertMessage, formatAlertBody, formatSubject } from './alert-messages.ts';
 
@@ -32,8 +32,8 @@ export interface Webhook {
   readonly trust?: string | undefined;
 }
 
-export async function openWebhook({ keys }: Pick<ServiceDeps, 'keys'>, token: string): Promise<Webhook> {
-  return JSON.parse(await openPassword(keys, token)) as Webhook;
+export async function decryptWebhook({ keys }: Pick<ServiceDeps, 'keys'>, token: string): Promise<Webhook> {
+  return JSON.parse(await unsealPassword(keys, token)) as Webhook;
 }
 
 /** Why the channel cannot be used, or null. Alert emails are unencrypted, so they go to internal domains only. */
@@ -45,7 +45,7 @@ export function channelProblem({ models }: SenderDeps, { kind, target }: AlertCh
 export function createAlertSenders(deps: SenderDeps) {
   const decryptedWebhooks = new Map<string, Webhook>();
   async function getWebhook(token: string): Promise<Webhook> {
-    const webhook = decryptedWebhooks.get(token) ?? (await openWebhook(deps, token));
+    const webhook = decryptedWebhooks.get(token) ?? (await decryptWebhook(deps, token));
     decryptedWebhooks.set(token, webhook);
     return webhook;
   }

@@ -1,50 +1,69 @@
 /** Procedures for alert channels and the alert history. Active alerts are in `status.overview`. */
 
 import { z } from 'zod';
-import { exposure } from '#node/admin/server/api/exposure.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { base64Input, SMALL_FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import { limitMessage } from '#node/admin/server/api/invalid-field.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
-import { change, forwardTo, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
+import {
+  forwardTo,
+  mutationProcedure,
+  optionalReason,
+  queryProcedure,
+  router,
+  singleLineString,
+} from '#node/admin/server/api/trpc.ts';
 
 const SECRET_CHARS_MIN = 24; // Still 100 bits after a `whsec_` prefix.
 
 const name = nameInput('hyphens');
 
 /** Whoever can change or remove a channel can keep the alerts of content protection from reaching anybody. */
-const changeChannel = change({
+const changeChannel = mutationProcedure({
   access: 'system',
   scope: 'gateway',
   discloses: 'nothing',
-  exposes: exposure<{ name: string; kind?: string; target?: string; least?: string }>('change-system', {
-    when: async ({ name }, { alerts }) => (await alerts.channels()).some((channel) => channel.name === name),
-    // The path of a webhook is a secret.
-    describe: ({ name, kind, target, least: minimumSeverity }) => ({
-      channel: name,
-      kind,
-      target: kind === 'webhook' ? URL.parse(target ?? '')?.host : target,
-      minimumSeverity,
-    }),
-    mustRepeat: true,
-  }),
+  sensitiveAction: defineExposure<{ name: string; kind?: string; target?: string; least?: string }>(
+    'change-system',
+    {
+      when: async ({ name }, { alerts }) =>
+        (await alerts.channels()).some((channel) => channel.name === name),
+      // The path of a webhook is a secret.
+      describe: ({ name, kind, target, least: minimumSeverity }) => ({
+        channel: name,
+        kind,
+        target: kind === 'webhook' ? URL.parse(target ?? '')?.host : target,
+        minimumSeverity,
+      }),
+      requiresResubmit: true,
+    },
+  ),
 });
 
 export const alertsRouter = router({
-  channels: read({ access: 'system', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.alerts.channels(),
-  ),
+  channels: queryProcedure({
+    access: 'system',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.alerts.channels()),
 
-  pageUrl: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.alerts.pageUrl(),
-  ),
+  pageUrl: queryProcedure({
+    access: 'system',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.alerts.pageUrl()),
 
   setChannel: changeChannel
     .input(
       z.strictObject({
         name,
         kind: z.enum(['mail', 'webhook', 'syslog']),
-        target: line(1000).min(1).optional(),
-        secret: line(200).min(SECRET_CHARS_MIN, limitMessage('minCharacters', SECRET_CHARS_MIN)).optional(),
+        target: singleLineString(1000).min(1).optional(),
+        secret: singleLineString(200)
+          .min(SECRET_CHARS_MIN, limitMessage('minCharacters', SECRET_CHARS_MIN))
+          .optional(),
         trusted: z
           .strictObject({ base64: base64Input(SMALL_FILE_BYTES_MAX) })
           .nullable()
@@ -61,11 +80,14 @@ export const alertsRouter = router({
     .mutation(forwardTo((services) => services.alerts.removeChannel)),
 
   // Records nothing, but is a mutation because it sends a notification.
-  test: change({ access: 'system', scope: 'gateway', discloses: 'nothing', costly: true })
+  test: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing', expensive: true })
     .input(z.strictObject({ name }))
     .mutation(({ ctx, input }) => ctx.services.alerts.test(input)),
 
-  history: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.alerts.history(),
-  ),
+  history: queryProcedure({
+    access: 'system',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.alerts.history()),
 });

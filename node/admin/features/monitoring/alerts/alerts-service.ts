@@ -19,7 +19,7 @@ import { parseSyslogAddress } from '#node/platform/config/syslog-address.ts';
 import { readSyslogProblem } from '#node/platform/syslog/forward-log.ts';
 import { getAdminUiUrl } from './alert-messages.ts';
 import type { AlertMonitor, ChannelHealth } from './alert-monitor.ts';
-import { openWebhook, type Webhook } from './alert-senders.ts';
+import { decryptWebhook, type Webhook } from './alert-senders.ts';
 import type { AlertRecord } from './alert-state.ts';
 
 export type ChannelRow = Omit<AlertChannel, 'sealed'> & ChannelHealth;
@@ -56,22 +56,22 @@ export function createAlertsService(deps: AlertsDeps) {
       models.alertChannels.all().map((channel) => {
         const { name, kind, target, least } = channel;
         // Delivery results are not in the event log.
-        const health = deps.past ? { sentAtMs: null, failure: null } : alertMonitor.health(channel);
+        const health = deps.pastView ? { sentAtMs: null, failure: null } : alertMonitor.health(channel);
         return { name, kind, target, least, ...health };
       }),
     /** The address of the admin UI that links in alerts lead to. */
     pageUrl: async (): Promise<{ readonly url: string }> => ({ url: getAdminUiUrl(deps.settings) }),
     /** Adds the channel, or updates the one with this name. */
-    async setChannel(request: ChannelRequest, by: Actor) {
+    async setChannel(request: ChannelRequest, actor: Actor) {
       const { name, kind, least } = request;
       const destination = await resolveDestination(deps, request).catch(throwRefusal);
       const channel = { name, kind, least, target: destination.target, sealed: destination.sealed };
-      const command = { type: 'SetAlarmChannel', channel } as const;
-      await perform(deps, alertChannelsDecider, ALERT_CHANNELS_STREAM, command, by);
+      const command = { type: 'SetAlertChannel', channel } as const;
+      await perform(deps, alertChannelsDecider, ALERT_CHANNELS_STREAM, command, actor);
     },
-    async removeChannel(request: { name: string }, by: Actor) {
-      const command = { type: 'RemoveAlarmChannel', name: requireChannel(request.name).name } as const;
-      await perform(deps, alertChannelsDecider, ALERT_CHANNELS_STREAM, command, by);
+    async removeChannel(request: { name: string }, actor: Actor) {
+      const command = { type: 'RemoveAlertChannel', name: requireChannel(request.name).name } as const;
+      await perform(deps, alertChannelsDecider, ALERT_CHANNELS_STREAM, command, actor);
     },
     /** Sends from this gateway. `problem` is null on success. */
     test: async ({ name }: { name: string }): Promise<{ readonly problem: string | null }> => ({
@@ -101,7 +101,7 @@ async function resolveDestination(
   if (target === undefined) {
     if (existing === undefined) throw new AdminRefusal('malformed', 'alerts.addressMissing');
     if (Object.keys(changes).length === 0 || existing.sealed === null) return existing;
-    return sealWebhook(deps, { ...(await openWebhook(deps, existing.sealed)), ...changes }, existing);
+    return sealWebhook(deps, { ...(await decryptWebhook(deps, existing.sealed)), ...changes }, existing);
   }
   if (kind === 'webhook') return sealWebhook(deps, { url: target, secret: null, ...changes }, existing);
   if (kind === 'syslog') {
@@ -140,7 +140,7 @@ async function sealWebhook(
     throw new AdminRefusal('malformed', 'alerts.invalidWebhookUrl');
   const text = JSON.stringify(webhook);
   // Sealing the same value again would look like a change.
-  const before = existing?.sealed ? await openWebhook(deps, existing.sealed).catch(() => null) : null;
+  const before = existing?.sealed ? await decryptWebhook(deps, existing.sealed).catch(() => null) : null;
   if (existing && JSON.stringify(before) === text) return existing;
   return { target: url.origin, sealed: await sealPassword(deps.keys, text) };
 }

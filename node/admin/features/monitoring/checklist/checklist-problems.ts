@@ -84,7 +84,7 @@ export function checklistProblems(
     names.filter((node) => matches(getBackupStatus({ models, settings: { ...settings, node } }, nowMs)));
   const failed = filterGatewaysByBackup((status) => status.failed !== null);
   // A backup to an earlier target says nothing about the current one.
-  const redirectedAt = models.backups.planned?.destinationChangedAt ?? 0;
+  const redirectedAt = models.backups.planState?.destinationChangedAt ?? 0;
   const notBackedUp = filterGatewaysByBackup(
     ({ lastTested, isOld: isStale }) => !lastTested || lastTested.begunAt < redirectedAt || isStale,
   );
@@ -102,7 +102,7 @@ export function checklistProblems(
     dkim: problemIf(domains.length === 0, 'noDomains') ?? problemWith(unsigned, 'unsigned'),
     'inbound-checks': reportedProblem('uncheckedListeners', 'unchecked'),
     backup:
-      problemIf(!models.backups.planned?.plan.everyHours, 'noBackupSchedule') ??
+      problemIf(!models.backups.planState?.plan.everyHours, 'noBackupSchedule') ??
       problemWith(failed, 'backupFailed') ??
       problemWith(notBackedUp, 'noRecentBackup'),
     alerts:
@@ -139,11 +139,9 @@ function configurationProblem(checklistFacts: ChecklistFacts, item: ChecklistIte
 }
 
 /** Our own CAs are trust anchors too, but they do not issue external users' certificates. */
-function trustsExternalCas({ models: { publicRoots, authorities }, nowMs }: ChecklistFacts): boolean {
+function trustsExternalCas({ models: { publicRoots, cas }, nowMs }: ChecklistFacts): boolean {
   const { settings, roots } = publicRoots.store;
   if (settings.enabled && roots.length > 0) return true;
-  const ownCaCertificates = new Set([...authorities.authorities()].map(({ facts }) => facts.der));
-  return [...authorities.anchors()].some(
-    ({ facts }) => facts.notAfter > nowMs && !ownCaCertificates.has(facts.der),
-  );
+  const ownCaCertificates = new Set([...cas.listActive()].map(({ facts }) => facts.der));
+  return [...cas.anchors()].some(({ facts }) => facts.notAfter > nowMs && !ownCaCertificates.has(facts.der));
 }

@@ -34,7 +34,7 @@ export interface ChecklistRow {
 
 export interface ChecklistDeps extends ServiceDeps {
   readonly gateways: Pick<OtherGateways, 'queryAll'>;
-  readonly others: Pick<PeerProxyClient, 'adminRequest'>;
+  readonly peerProxy: Pick<PeerProxyClient, 'adminRequest'>;
   readonly alertMonitor: Pick<AlertMonitor, 'health'>;
   servers(): Promise<ServerList>;
   latestDrill(): Promise<DrillReport | null>;
@@ -48,7 +48,7 @@ const CHECKLIST_FACTS = definePeerRequest(
 );
 
 export function createGoLiveChecklist(deps: ChecklistDeps) {
-  const { models, settings, gateways, others, alertMonitor, nowMs } = deps;
+  const { models, settings, gateways, peerProxy, alertMonitor, nowMs } = deps;
 
   const collectLocalFacts = async (): Promise<GatewayFacts> => ({
     withoutHttps: serversWithoutHttps((await deps.servers()).rows, settings, nowMs()),
@@ -65,13 +65,13 @@ export function createGoLiveChecklist(deps: ChecklistDeps) {
 
   const setDismissed =
     (isDismissed: boolean) =>
-    async ({ item }: { readonly item: ChecklistItem }, by: Actor): Promise<void> => {
+    async ({ item }: { readonly item: ChecklistItem }, actor: Actor): Promise<void> => {
       await perform(
         deps,
         checklistDecider,
         CHECKLIST_STREAM,
         { type: 'SetDismissed', item, isDismissed },
-        by,
+        actor,
       );
     };
 
@@ -79,7 +79,9 @@ export function createGoLiveChecklist(deps: ChecklistDeps) {
     async list(): Promise<readonly ChecklistRow[]> {
       const [localFacts, responses, drill] = await Promise.all([
         collectLocalFacts(),
-        gateways.queryAll((node) => sendRequest(others, node, CHECKLIST_FACTS, {}, PEER_ACTION_TIMEOUT_MS)),
+        gateways.queryAll((node) =>
+          sendRequest(peerProxy, node, CHECKLIST_FACTS, {}, PEER_ACTION_TIMEOUT_MS),
+        ),
         deps.latestDrill(),
       ]);
       const allGateways = [

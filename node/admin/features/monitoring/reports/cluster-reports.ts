@@ -23,7 +23,7 @@ const STARTUP_GRACE_MS = HOUR_MS;
 export interface ReportDeps extends Pick<ServiceDeps, 'settings' | 'models' | 'nowMs'> {
   readonly ledger: Pick<ServiceDeps['ledger'], 'read' | 'readStream'>;
   readonly gateways: Pick<OtherGateways, 'queryAll' | 'self'>;
-  readonly others: Pick<PeerProxyClient, 'adminRequest'>;
+  readonly peerProxy: Pick<PeerProxyClient, 'adminRequest'>;
   readonly localReports: LocalReports;
 }
 
@@ -110,10 +110,10 @@ async function collectReports<Query extends object>(
   query: Query,
   period: Period,
 ) {
-  const { gateways, others, settings } = deps;
+  const { gateways, peerProxy, settings } = deps;
   const [localReport, responses, history] = await Promise.all([
     loadLocalReport(query),
-    gateways.queryAll((node) => sendRequest(others, node, request, query, PEER_ACTION_TIMEOUT_MS)),
+    gateways.queryAll((node) => sendRequest(peerProxy, node, request, query, PEER_ACTION_TIMEOUT_MS)),
     loadMembershipHistory(deps),
   ]);
   const self = gateways.self();

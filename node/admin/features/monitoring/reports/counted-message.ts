@@ -61,7 +61,7 @@ const digestKey = (...names: string[]): string =>
 const mergeRecords = <T>(...records: Readonly<Record<string, T>>[]): Record<string, T> =>
   Object.assign(Object.create(null), ...records);
 
-const domainOf = (address: string | null): string =>
+const getDomain = (address: string | null): string =>
   address?.includes('@') ? address.slice(address.lastIndexOf('@') + 1).toLowerCase() : '';
 
 export function applyTraceRecord(
@@ -70,11 +70,11 @@ export function applyTraceRecord(
   isInternal: IsInternalAddress,
   timeZone: string,
 ): CountedMessage {
-  if (trace.of === 'receive')
+  if (trace.source === 'receive')
     return { ...message, zone: trace.record.zone, receivedWithTls: trace.record.tls !== null };
-  if (trace.of === 'send') return applySendRecord(message, trace.record, timeZone);
-  if (trace.of === 'mailbox') return applyMailboxRecord(message, trace.record, timeZone);
-  if (trace.of !== 'protect') return message;
+  if (trace.source === 'send') return applySendRecord(message, trace.record, timeZone);
+  if (trace.source === 'mailbox') return applyMailboxRecord(message, trace.record, timeZone);
+  if (trace.source !== 'protect') return message;
   const recipients = trace.record.recipients.filter(
     (result) => !isDecryptRequest(result) && !isSecondPass(result),
   );
@@ -159,7 +159,7 @@ function collectOutgoing(
   const copies = mergeRecords<OutgoingCopy>();
   for (const result of recipients) {
     if (isFromOutside && !isInternal(result.recipient)) continue;
-    const internal = domainOf(isFromOutside ? result.recipient : sender);
+    const internal = getDomain(isFromOutside ? result.recipient : sender);
     for (const { queueId, deliverTo, protection } of result.copies) {
       const kind = classifyProtection(protection);
       const isOnlineCopy =
@@ -176,7 +176,7 @@ function collectOutgoing(
         atMs,
         address,
         internal,
-        external: domainOf(deliverTo),
+        external: getDomain(deliverTo),
         method,
         ...(isDemo && { isDemo }),
       };
@@ -194,13 +194,13 @@ function collectIncoming(
     atMs,
     month: toMonth(atMs, timeZone),
     direction: 'incoming',
-    external: domainOf(sender),
+    external: getDomain(sender),
     method: toReportMethod(arrivalEncryption(verdict)),
     ...(isDemo && { isDemo }),
   } as const;
   const entries = mergeRecords<ReportEntry>();
   for (const { recipient, end } of recipients)
     if (end === 'delivered' && isInternal(recipient))
-      entries[digestKey(recipient)] = { ...common, internal: domainOf(recipient) };
+      entries[digestKey(recipient)] = { ...common, internal: getDomain(recipient) };
   return entries;
 }

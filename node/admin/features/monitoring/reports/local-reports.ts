@@ -55,11 +55,11 @@ export function createLocalReports(
   tally: ReportTally,
   findOrganisation: (address: string) => string | null,
 ): LocalReports {
-  async function loadRows({ month, by, organisation }: MonthQuery) {
+  async function loadRows({ month, by: groupBy, organisation }: MonthQuery) {
     const rows = new Map<string, Row>();
     await tally.scanMonth(month, ([direction, internal, external], delta) => {
       if (organisation !== null && findOrganisation(`x@${internal}`) !== organisation) return;
-      addRow(rows, direction, by === 'internal' ? internal : external, delta);
+      addRow(rows, direction, groupBy === 'internal' ? internal : external, delta);
     });
     return REPORT_DIRECTIONS.flatMap((direction) =>
       keepLargestRows([...rows.values()].filter((row) => row.direction === direction)),

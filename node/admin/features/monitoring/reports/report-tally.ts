@@ -132,7 +132,7 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
       const records = chunks
         .flatMap(({ journal, lines }) => lines.flatMap((line) => readTraceLine(journal, line) ?? []))
         .filter(({ spoolId }) => !isSharedNoticeId(spoolId) && !isNoticeTraceId(spoolId));
-      for (const { of: source, record } of records) {
+      for (const { source, record } of records) {
         if (source !== 'protect') continue;
         if (hasLostLines && record.atMs > lostAfterMs)
           progress.gaps.push({ fromMs: lostAfterMs, untilMs: record.atMs });
@@ -145,7 +145,7 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
     }
   }
 
-  async function prune(store: Store, { nowMs, beforeMs, waiting }: TraceExpiry): Promise<void> {
+  async function prune(store: Store, { nowMs, beforeMs, pendingSpoolIds }: TraceExpiry): Promise<void> {
     const prunedUntilMs = Math.max(beforeMs, nowMs - MESSAGE_DAYS_MAX * DAY_MS);
     let gt = 'message!';
     while (!isClosing) {
@@ -154,7 +154,7 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
         .all();
       if (rows.length === 0) break;
       const settled = rows.filter(([key, message]) => {
-        const isWaiting = waiting.has(key.slice(key.lastIndexOf('!') + 1));
+        const isWaiting = pendingSpoolIds.has(key.slice(key.lastIndexOf('!') + 1));
         return (
           !isWaiting &&
           !isAwaitingDelivery({ ...EMPTY_COUNTED_MESSAGE, ...(message as CountedMessage) }, beforeMs)

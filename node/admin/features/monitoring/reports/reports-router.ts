@@ -2,29 +2,29 @@
 import { z } from 'zod';
 import { FLOW_RANGES } from '#node/admin/features/mail/messages/flow-steps.ts';
 import {
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
   organisationName,
-  read,
+  queryProcedure,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { REPORT_GROUPS, reportMonthSchema } from './local-reports.ts';
 
 const RECIPIENTS_MAX = 20;
 
 const readCounts = (scope: 'gateway' | 'organisation') =>
-  read({
+  queryProcedure({
     access: 'mails',
     roles: ['network-operator', 'policy-operator', 'system-operator'],
-    alsoIn: ['system'],
+    additionalAreas: ['system'],
     scope,
-    past: false,
+    supportsPastView: false,
     discloses: 'nothing',
   });
 
-const changeEmail = change({ access: 'system', scope: 'gateway', discloses: 'nothing' });
+const changeEmail = mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' });
 
 export const reportsRouter = router({
   summary: readCounts('gateway')
@@ -41,12 +41,20 @@ export const reportsRouter = router({
     )
     .query(({ ctx, input }) => ctx.services.reports.monthly(input)),
 
-  recipients: read({ access: 'system', scope: 'gateway', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.services.reports.recipients(),
-  ),
+  recipients: queryProcedure({
+    access: 'system',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.reports.recipients()),
 
   setRecipients: changeEmail
-    .input(z.strictObject({ to: z.array(line(320).min(1)).max(RECIPIENTS_MAX), reason: optionalReason }))
+    .input(
+      z.strictObject({
+        to: z.array(singleLineString(320).min(1)).max(RECIPIENTS_MAX),
+        reason: optionalReason,
+      }),
+    )
     .mutation(forwardTo((services) => services.reports.setRecipients)),
 
   send: changeEmail

@@ -1,6 +1,6 @@
 /** Procedures for the gateway's health: processes, queues and alerts. */
 
-import { read, router } from '#node/admin/server/api/trpc.ts';
+import { queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { isClusterAlert } from './cluster-alerts.ts';
 import { loadMenuCounters } from './menu-counters.ts';
 import { allAlerts } from './status-alerts.ts';
@@ -19,20 +19,26 @@ function withoutOwners(status: GatewayStatus): GatewayStatus {
 
 export const statusRouter = router({
   /** How many items need attention, in the lists that the caller may see. */
-  counters: read({ access: 'signed-in', scope: 'organisation', past: false, discloses: 'nothing' }).query(
-    ({ ctx }) => loadMenuCounters(ctx),
-  ),
-  overview: read({ access: 'signed-in', scope: 'gateway', past: false, discloses: 'nothing' }).query(
-    async ({ ctx }) => {
-      const fullStatus = await ctx.services.status.status();
-      const status = ctx.caller?.procedures.has('certificates.list') ? fullStatus : withoutOwners(fullStatus);
-      const alerts = allAlerts(status, Date.now());
-      return {
-        status,
-        alarms: alerts,
-        clusterAlarms: alerts.filter(isClusterAlert),
-        sessions: ctx.signIn.sessions.count(),
-      };
-    },
-  ),
+  counters: queryProcedure({
+    access: 'signed-in',
+    scope: 'organisation',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => loadMenuCounters(ctx)),
+  overview: queryProcedure({
+    access: 'signed-in',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(async ({ ctx }) => {
+    const fullStatus = await ctx.services.status.status();
+    const status = ctx.caller?.procedures.has('certificates.list') ? fullStatus : withoutOwners(fullStatus);
+    const alerts = allAlerts(status, Date.now());
+    return {
+      status,
+      alarms: alerts,
+      clusterAlarms: alerts.filter(isClusterAlert),
+      sessions: ctx.signIn.sessions.count(),
+    };
+  }),
 });

@@ -40,13 +40,13 @@ const LISTENING_PROCESSES: readonly ProcessName[] = ['receive', 'portal', 'publi
 export function statusService(
   deps: ServiceDeps & {
     readonly cluster: Pick<ClusterClient, 'view' | 'details'>;
-    readonly others: Pick<PeerProxyClient, 'probes'>;
+    readonly peerProxy: Pick<PeerProxyClient, 'probes'>;
   },
   sources: AlertSources,
 ): StatusService {
   const { settings, layout, ledger } = deps;
   const hsm = createHsmConsoleClient(layout);
-  const summary = createClusterSummary(deps, deps.cluster, deps.others);
+  const summary = createClusterSummary(deps, deps.cluster, deps.peerProxy);
   const expiries = cached(() => listExpiries(deps, Date.now(), 0));
   const invalidFiles = cached(() => findInvalidCertificateFiles(settings));
   const firstExpiries = cached(() =>
@@ -107,7 +107,7 @@ export function statusService(
         approvalsWaiting: countPendingApprovals(deps.models.approvals),
         seats: deps.models.users.seats(),
         directories: findDirectoryProblems(deps.models.directories.all(), Date.now()),
-        authorities: listCaWarnings(deps.models.authorities, Date.now()),
+        authorities: listCaWarnings(deps.models.cas, Date.now()),
         copies: isProcessEnabled('peer', settings, layout) ? readCounts(layout.shadowCounts) : null,
         limits: buildLimitRows(deps.models.connectionPolicy.limits, settings).filter(
           ({ from }) => from === 'log',
@@ -215,7 +215,7 @@ function findUnboundListeners({ settings, models }: ServiceDeps): GatewayStatus[
   return settings.receive.listeners
     .filter(({ organisation }) => organisation !== undefined && !organisations.includes(organisation))
     .map(({ organisation, name }) => ({
-      place: `receive.listeners, ${name}: organisation`,
+      location: `receive.listeners, ${name}: organisation`,
       problem: `there is no organisation '${organisation}'; mail received there is not signed`,
     }));
 }

@@ -3,24 +3,40 @@
 import { z } from 'zod';
 import { UPLOAD_DAYS_MAX } from '#domain/partners/contact/contact-settings.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
-import { change, forwardTo, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
+import {
+  forwardTo,
+  mutationProcedure,
+  optionalReason,
+  queryProcedure,
+  router,
+  singleLineString,
+} from '#node/admin/server/api/trpc.ts';
 
-const address = line(320).min(3);
+const address = singleLineString(320).min(3);
 
 export const contactRouter = router({
-  settings: read({
+  settings: queryProcedure({
     access: 'rules',
     roles: ['policy-operator', 'network-operator', 'user-operator'],
-    alsoIn: ['mail-flow', 'partners'],
+    additionalAreas: ['mail-flow', 'partners'],
     scope: 'gateway',
-    past: true,
+    supportsPastView: true,
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.contact.settings()),
-  links: read({ access: 'partners', scope: 'gateway', past: true, discloses: 'nothing' })
+  links: queryProcedure({
+    access: 'partners',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(z.strictObject(pageInput('owner', 'issuedTo', 'expiresAtMs')))
     .query(({ ctx, input }) => ctx.services.contact.links(input)),
   /** Returns the link, which cannot be shown again. */
-  createLink: change({ access: 'partners', scope: 'gateway', discloses: { recordedAs: 'UploadLinkCreated' } })
+  createLink: mutationProcedure({
+    access: 'partners',
+    scope: 'gateway',
+    discloses: { recordedAs: 'UploadLinkCreated' },
+  })
     .input(
       z.strictObject({
         owner: address,
@@ -30,7 +46,7 @@ export const contactRouter = router({
       }),
     )
     .mutation(forwardTo((services) => services.contact.createLink)),
-  revokeLink: change({ access: 'partners', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ id: line(40).min(1), reason: optionalReason }))
+  revokeLink: mutationProcedure({ access: 'partners', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ id: singleLineString(40).min(1), reason: optionalReason }))
     .mutation(forwardTo((services) => services.contact.revokeLink)),
 });

@@ -1,7 +1,7 @@
 /** Manages the contact page, upload links and sending limits. */
 
 import { randomBytes } from 'node:crypto';
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type ContactSettings, contactSetting } from '#domain/partners/contact/contact-settings.ts';
 import {
@@ -109,7 +109,7 @@ export function contactService(deps: ServiceDeps) {
       if (users.findOrganisation(issuedTo) === users.findOrganisation(owner))
         throw new AdminRefusal('malformed', 'contact.notExternal', { address: issuedTo });
       if (!contact.settings.uploadLinks) throw new AdminRefusal('not-allowed', 'contact.uploadLinksOff');
-      const webmailUrl = findWebmailUrl(domainOf(owner));
+      const webmailUrl = findWebmailUrl(getDomain(owner));
       if (webmailUrl === null) throw new AdminRefusal('not-allowed', 'contact.needsWebmail');
       const token = deriveUploadToken(toUploadSecret(randomBytes(32)));
       const id = deriveUploadId(token);

@@ -103,8 +103,8 @@ export function pdfService(deps: ServiceDeps) {
     const { sender, recipient } = normalisePair(addresses);
     if (pdf.getPair(sender, recipient).version > 0) return { sender, recipient };
     // A password that was made offline is unknown here until the merge.
-    const { obstacle, reason } = await deps.ledger.status();
-    if (obstacle === 'no-quorum') throw toRefusal(new LogError(obstacle, reason));
+    const { writeBlocker, reason } = await deps.ledger.status();
+    if (writeBlocker === 'no-quorum') throw toRefusal(new LogError(writeBlocker, reason));
     throw new AdminRefusal('unknown', 'pdf.noPairPassword');
   };
   const listRows = (): PdfPairRow[] => listPairs(deps).map((pair) => toRow(deps, pair));
@@ -165,9 +165,9 @@ export function pdfService(deps: ServiceDeps) {
     statistics: async () => computeStatistics(listRows(), listPairs(deps), deps.nowMs()),
     /** Includes the public key that verifies orders to the messenger (raw Ed25519, base64url). */
     async policy(): Promise<{ readonly policy: PdfPolicy; readonly messengerKey: string }> {
-      if (deps.past) return { policy: pdf.policy, messengerKey: '' }; // The key is in the vault, not in the event log.
+      if (deps.pastView) return { policy: pdf.policy, messengerKey: '' }; // The key is in the vault, not in the event log.
       const { publicKey } = await deps.keys
-        .signMessengerOrder({ data: new Uint8Array(0) })
+        .signMessengerRequest({ data: new Uint8Array(0) })
         .catch(throwRefusal);
       return { policy: pdf.policy, messengerKey: Buffer.from(publicKey).toString('base64url') };
     },

@@ -1,7 +1,7 @@
 /** The mobile numbers of external users, as operators see and change them. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
-import { countryCodeOf, parsePhoneNumber } from '#domain/partners/sms/phone-number.ts';
+import { getCountryCode, parsePhoneNumber } from '#domain/partners/sms/phone-number.ts';
 import {
   type PhoneRecord,
   phoneNumberStream,
@@ -51,7 +51,7 @@ export interface NumberImport {
 export function parseAllowedNumber(text: string, rules: NumberRules): string {
   const number = parsePhoneNumber(text, rules.defaultCountry);
   if (number === null) throw new AdminRefusal('malformed', 'sms.invalidNumber');
-  const country = countryCodeOf(number);
+  const country = getCountryCode(number);
   if (allowsCountry(rules, country)) return number;
   throw new AdminRefusal('not-allowed', 'sms.countryNotAllowed', { country });
 }
@@ -127,7 +127,7 @@ function validateEntry({ models }: Deps, entry: PhoneNumberEntry): PhoneNumberEn
 
 async function storeNumber(deps: Deps, { address, number }: PhoneNumberEntry, actor: Actor): Promise<void> {
   const secret = await deps.keys.sealPhoneNumber({ address, number }).catch(throwRefusal);
-  const command = { type: 'SetPhoneNumber', secret, country: countryCodeOf(number), givenBy: null } as const;
+  const command = { type: 'SetPhoneNumber', secret, country: getCountryCode(number), givenBy: null } as const;
   await perform(deps, phoneRecordDecider, phoneNumberStream(address), command, actor);
 }
 

@@ -2,22 +2,29 @@
 
 import { z } from 'zod';
 import { smsSettingsSchema } from '#domain/partners/sms/sms-settings.ts';
-import { exposure } from '#node/admin/server/api/exposure.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { base64Input, SMALL_FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
-import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  forwardTo,
+  mutationProcedure,
+  queryProcedure,
+  reason,
+  router,
+  singleLineString,
+} from '#node/admin/server/api/trpc.ts';
 import { parseNumberTable } from './number-table.ts';
 
-const address = line(320).min(3);
-const number = line(60).min(1);
+const address = singleLineString(320).min(3);
+const number = singleLineString(60).min(1);
 
 /** Whoever controls a number or the provider receives sign-in codes. */
-const numberChangeProcedure = change({
+const numberChangeProcedure = mutationProcedure({
   access: 'partners',
   scope: 'gateway',
   discloses: 'nothing',
   dangerous: true,
-  exposes: exposure<{ address?: string; number?: string; base64?: string; dryRun?: boolean }>(
+  sensitiveAction: defineExposure<{ address?: string; number?: string; base64?: string; dryRun?: boolean }>(
     'access-external-account',
     {
       when: ({ dryRun }) => !dryRun,
@@ -28,42 +35,53 @@ const numberChangeProcedure = change({
             `${address} ${number ? `…${number.replace(/\D/g, '').slice(-4)}` : '(none)'}`,
         ),
       }),
-      mustRepeat: true,
-      notifies: ({ address }) => (address ? [{ to: address, kind: 'numberChanged' }] : []),
+      requiresResubmit: true,
+      getAffectedUsers: ({ address }) => (address ? [{ to: address, kind: 'numberChanged' }] : []),
     },
   ),
 });
 
 export const smsRouter = router({
-  settings: read({
+  settings: queryProcedure({
     access: 'rules',
     roles: ['policy-operator', 'user-operator'],
-    alsoIn: ['partners'],
+    additionalAreas: ['partners'],
     scope: 'gateway',
-    past: true,
+    supportsPastView: true,
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.sms.settings()),
 
   /** Without `secret`, the stored one is kept if the provider's host stays the same. */
-  set: change({
+  set: mutationProcedure({
     access: 'rules',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    exposes: exposure<object>('change-password-delivery', {
+    sensitiveAction: defineExposure<object>('change-password-delivery', {
       before: async (_, { sms }) => ({ settings: (await sms.settings()).settings }),
     }),
   })
-    .input(z.strictObject({ settings: smsSettingsSchema, secret: line(500).min(1).optional(), reason }))
+    .input(
+      z.strictObject({
+        settings: smsSettingsSchema,
+        secret: singleLineString(500).min(1).optional(),
+        reason,
+      }),
+    )
     .mutation(forwardTo((services) => services.sms.set)),
 
   /** Sends a real SMS, which counts towards the limits. */
-  test: change({ access: 'rules', scope: 'gateway', discloses: 'nothing', costly: true })
+  test: mutationProcedure({ access: 'rules', scope: 'gateway', discloses: 'nothing', expensive: true })
     .input(z.strictObject({ number }))
     .mutation(({ ctx, input }) => ctx.services.sms.test(input)),
 
   /** With `address`, the number that is used for it, which may come from a directory. */
-  numbers: read({ access: 'partners', scope: 'gateway', past: false, discloses: 'nothing' })
+  numbers: queryProcedure({
+    access: 'partners',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ ...pageInput('address', 'sinceMs'), address: address.optional() }))
     .query(({ ctx, input }) => ctx.services.phoneNumbers.list(input)),
 

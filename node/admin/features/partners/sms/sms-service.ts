@@ -38,8 +38,12 @@ export function smsService(deps: Deps) {
 
   function createSender(): Sms {
     const { node, hostname } = deps.settings;
-    const finish = createSystemMailSigner(models, { keys, hostname, scratch: layout.scratch });
-    return createSmsSender({ ...deps, node, write: createSystemMailWriter({ ...deps, hostname, finish }) });
+    const signSystemMail = createSystemMailSigner(models, { keys, hostname, scratch: layout.scratch });
+    return createSmsSender({
+      ...deps,
+      node,
+      write: createSystemMailWriter({ ...deps, hostname, signSystemMail }),
+    });
   }
 
   return {

@@ -22,7 +22,11 @@ import {
 } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { splitAddress } from '#node/cluster/peer/link/peer-client.ts';
-import { type BuiltInOffer, loopbackUrl, readOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
+import {
+  type BuiltInOffer,
+  loopbackUrl,
+  readPairingOffer,
+} from '#node/partners/webmail/protocol/built-in-offer.ts';
 import { usesTls } from '#node/pki/tls/shared-certificate-file.ts';
 import { withoutWildcard } from '#node/platform/config/wildcard-address.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
@@ -74,7 +78,7 @@ export function createBuiltInWebmailJob(deps: Deps): Job {
     if (isMember && !member) return;
     const name = builtInServerName(member?.name || settings.node);
     const registered = models.webmail.servers().find((server) => server.name === name);
-    const offer = readOffer(deps.layout);
+    const offer = readPairingOffer(deps.layout);
     if (!settings.tryOut) await clearDemoUrl(deps);
     if (registered && !registered.isBuiltIn) {
       if (isEnabled) throw new Error(`another webmail server has the name ${name}`);

@@ -1,47 +1,47 @@
 /** Procedures for webmail. */
 
 import { z } from 'zod';
-import { exposure } from '#node/admin/server/api/exposure.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
-  read,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 
-const name = line(40);
-const address = line(320).min(3);
+const name = singleLineString(40);
+const address = singleLineString(320).min(3);
 
-const changeWithNewPassword = change({
+const changeWithNewPassword = mutationProcedure({
   access: 'partners',
   scope: 'gateway',
   discloses: { recordedAs: 'WebmailPasswordReset' },
   dangerous: true,
-  exposes: 'access-external-account',
+  sensitiveAction: 'access-external-account',
 });
 
-const changeBuiltIn = change({
+const changeBuiltIn = mutationProcedure({
   access: 'network',
   scope: 'gateway',
   discloses: 'nothing',
   dangerous: true,
-  exposes: 'change-mail-flow',
+  sensitiveAction: 'change-mail-flow',
 });
 
 export const webmailRouter = router({
-  builtIn: read({
+  builtIn: queryProcedure({
     access: 'mail-flow',
     roles: ['network-operator', 'user-operator'],
-    alsoIn: ['partners', 'network'],
+    additionalAreas: ['partners', 'network'],
     scope: 'gateway',
-    past: false,
+    supportsPastView: false,
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.builtInWebmail.status()),
   /** Runs a webmail server on every gateway. An omitted value stays as it is. */
@@ -61,19 +61,19 @@ export const webmailRouter = router({
   disable: changeBuiltIn
     .input(z.strictObject({ force: z.boolean().default(false), reason }))
     .mutation(forwardTo((services) => services.builtInWebmail.disable)),
-  servers: read({
+  servers: queryProcedure({
     access: 'mail-flow',
     roles: ['network-operator', 'user-operator'],
-    alsoIn: ['partners'],
+    additionalAreas: ['partners'],
     scope: 'gateway',
-    past: true,
+    supportsPastView: true,
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.webmail.servers()),
-  addServer: change({
+  addServer: mutationProcedure({
     access: 'mail-flow',
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: exposure<{ name: string; token: string }>('change-mail-flow', {
+    sensitiveAction: defineExposure<{ name: string; token: string }>('change-mail-flow', {
       describe({ name, token }) {
         const server = parsePairingToken(token);
         return { name, host: server?.host, port: server?.port, fingerprint: server?.fingerprint };
@@ -84,20 +84,30 @@ export const webmailRouter = router({
       z.strictObject({ name: nameInput('hyphens'), token: z.string().max(2000), reason: optionalReason }),
     )
     .mutation(forwardTo((services) => services.webmail.addServer)),
-  removeServer: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing', weakens: true })
+  removeServer: mutationProcedure({
+    access: 'mail-flow',
+    scope: 'gateway',
+    discloses: 'nothing',
+    weakensSecurity: true,
+  })
     .input(z.strictObject({ name, force: z.boolean().default(false), reason }))
     .mutation(({ ctx, input }) =>
       ctx.services.webmail.removeServer(input, actorFromContext(ctx, input.reason)),
     ),
-  policy: read({
+  policy: queryProcedure({
     access: 'rules',
     roles: ['policy-operator', 'network-operator', 'user-operator'],
-    alsoIn: ['mail-flow', 'partners'],
+    additionalAreas: ['mail-flow', 'partners'],
     scope: 'gateway',
-    past: true,
+    supportsPastView: true,
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.webmail.policy()),
-  accounts: read({ access: 'partners', scope: 'gateway', past: true, discloses: 'nothing' })
+  accounts: queryProcedure({
+    access: 'partners',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(
       z.strictObject({
         ...pageInput('address', 'state', 'openedAtMs'),
@@ -107,7 +117,12 @@ export const webmailRouter = router({
       }),
     )
     .query(({ ctx, input }) => ctx.services.webmail.accounts(input)),
-  history: read({ access: 'partners', scope: 'gateway', past: true, discloses: 'nothing' })
+  history: queryProcedure({
+    access: 'partners',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ address }))
     .query(({ ctx, input }) => ctx.services.webmail.history(input)),
   /** Returns the new password after recording the reset and its reason. */
@@ -115,11 +130,11 @@ export const webmailRouter = router({
     .input(z.strictObject({ address, reason }))
     .mutation(forwardTo((services) => services.webmail.resetPassword)),
   /** Emails the new password to the sender who got the last one. The operator does not see it, but may be that sender. */
-  resetForSender: change({
+  resetForSender: mutationProcedure({
     access: 'partners',
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: 'access-external-account',
+    sensitiveAction: 'access-external-account',
   })
     .input(z.strictObject({ address, reason }))
     .mutation(forwardTo((services) => services.webmail.resetForSender)),
@@ -127,42 +142,47 @@ export const webmailRouter = router({
   reopen: changeWithNewPassword
     .input(z.strictObject({ address, reason }))
     .mutation(forwardTo((services) => services.webmail.reopen)),
-  close: change({ access: 'partners', scope: 'gateway', discloses: 'nothing', weakens: true })
+  close: mutationProcedure({
+    access: 'partners',
+    scope: 'gateway',
+    discloses: 'nothing',
+    weakensSecurity: true,
+  })
     .input(z.strictObject({ address, reason }))
     .mutation(forwardTo((services) => services.webmail.close)),
-  removeSecondStep: change({
+  removeSecondStep: mutationProcedure({
     access: 'partners',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    exposes: 'access-external-account',
+    sensitiveAction: 'access-external-account',
   })
     .input(z.strictObject({ address, reason }))
     .mutation(forwardTo((services) => services.webmail.removeSecondStep)),
-  recall: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ spoolId: line(100).min(1), recipient: address, reason }))
+  recall: mutationProcedure({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ spoolId: singleLineString(100).min(1), recipient: address, reason }))
     .mutation(forwardTo((services) => services.webmail.recall)),
   /** Removes a message from a mailbox even if it has been read. */
-  withdraw: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ spoolId: line(100).min(1), recipient: address, reason }))
+  withdraw: mutationProcedure({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ spoolId: singleLineString(100).min(1), recipient: address, reason }))
     .mutation(forwardTo((services) => services.webmail.withdraw)),
   /** Makes a message expire in `days`, but no later than the retention period ends. */
-  setExpiry: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+  setExpiry: mutationProcedure({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
-        spoolId: line(100).min(1),
+        spoolId: singleLineString(100).min(1),
         recipient: address,
         days: z.number().int().min(1).max(3650),
         reason,
       }),
     )
     .mutation(forwardTo((services) => services.webmail.setExpiry)),
-  statistics: read({
+  statistics: queryProcedure({
     access: 'partners',
     roles: ['user-operator', 'network-operator', 'policy-operator'],
-    alsoIn: ['mail-flow', 'rules'],
+    additionalAreas: ['mail-flow', 'rules'],
     scope: 'gateway',
-    past: false,
+    supportsPastView: false,
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.webmail.statistics()),
 });

@@ -1,17 +1,17 @@
 /** Procedures for our own CAs. */
 
 import { z } from 'zod';
-import { exposure, weakening } from '#node/admin/server/api/exposure.ts';
+import { defineExposure, weakeningHooks } from '#node/admin/server/api/exposure.ts';
 import { base64Input, MB } from '#node/admin/server/api/file-input.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
-  read,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 
 const KEY_PASSWORD_CHARS_MIN = 12; // It protects the root key for many years.
@@ -31,31 +31,31 @@ const toKeyFileRequest = ({ base64, password }: z.infer<typeof keyFileSchema>) =
 const SHARED_ACCESS = {
   access: 'authorities',
   roles: ['ca-operator', 'user-operator'],
-  alsoIn: ['certificates', 'trust'],
+  additionalAreas: ['certificates', 'trust'],
 } as const;
 
-export const readAuthorities = read({
+export const readCas = queryProcedure({
   ...SHARED_ACCESS,
   scope: 'gateway',
-  past: true,
+  supportsPastView: true,
   discloses: 'nothing',
 });
 
 export const authoritiesRouter = router({
-  list: readAuthorities.query(({ ctx }) => ctx.services.authorities.list()),
+  list: readCas.query(({ ctx }) => ctx.services.authorities.list()),
 
-  createIssuing: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+  createIssuing: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     // `people` is the CA that issues user certificates.
     .input(z.strictObject({ purpose: z.enum(['people', 'servers']).default('people'), reason }))
     .mutation(forwardTo((services) => services.authorities.createIssuing)),
 
-  saveKey: change({
+  saveKey: mutationProcedure({
     access: 'private-keys',
     scope: 'gateway',
     discloses: { recordedAs: 'PrivateKeyExported' },
     dangerous: true,
     approval: 'take-root-key',
-    exposes: 'take-root-key',
+    sensitiveAction: 'take-root-key',
   })
     .input(z.strictObject({ password: z.string().min(KEY_PASSWORD_CHARS_MIN).max(1024), reason }))
     .mutation(async ({ ctx, input: { password, reason: auditReason } }) => {
@@ -66,63 +66,72 @@ export const authoritiesRouter = router({
       return { ...file, base64: Buffer.from(bytes).toString('base64') };
     }),
 
-  removeKey: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing', dangerous: true })
+  removeKey: mutationProcedure({
+    access: 'authorities',
+    scope: 'gateway',
+    discloses: 'nothing',
+    dangerous: true,
+  })
     .input(keyFileSchema)
     .mutation(({ ctx, input }) =>
       ctx.services.authorities.removeKey(toKeyFileRequest(input), actorFromContext(ctx, input.reason)),
     ),
 
-  lendKey: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+  lendKey: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(keyFileSchema)
     .mutation(({ ctx, input }) =>
       ctx.services.authorities.lendKey(toKeyFileRequest(input), actorFromContext(ctx, input.reason)),
     ),
 
-  private: readAuthorities.query(({ ctx }) => ctx.services.authorities.private()),
+  private: readCas.query(({ ctx }) => ctx.services.authorities.private()),
 
-  undecided: read({
+  undecided: queryProcedure({
     ...SHARED_ACCESS,
     scope: 'gateway',
-    past: false,
+    supportsPastView: false,
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.authorities.undecided()),
 
-  decide: change({
+  decide: mutationProcedure({
     access: 'authorities',
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: exposure<{ trust: string }>('change-trust', { when: ({ trust }) => trust === 'trusted' }),
-    weakens: weakening<{ trust: string }>({ when: ({ trust }) => trust === 'distrusted' }),
+    sensitiveAction: defineExposure<{ trust: string }>('change-trust', {
+      when: ({ trust }) => trust === 'trusted',
+    }),
+    weakensSecurity: weakeningHooks<{ trust: string }>({ when: ({ trust }) => trust === 'distrusted' }),
   })
-    .input(z.strictObject({ id: line(100).min(4), trust: z.enum(['trusted', 'distrusted']), reason }))
+    .input(
+      z.strictObject({ id: singleLineString(100).min(4), trust: z.enum(['trusted', 'distrusted']), reason }),
+    )
     .mutation(forwardTo((services) => services.authorities.decide)),
 
-  requestForPerson: change({
+  requestForPerson: mutationProcedure({
     ...SHARED_ACCESS,
-    alsoIn: ['certificates'],
+    additionalAreas: ['certificates'],
     scope: 'gateway',
     discloses: 'nothing',
   })
-    .input(z.strictObject({ address: line(320).min(3), reason: optionalReason }))
+    .input(z.strictObject({ address: singleLineString(320).min(3), reason: optionalReason }))
     .mutation(forwardTo((services) => services.authorities.requestForPerson)),
 
-  requests: readAuthorities.query(({ ctx }) => ctx.services.authorities.requests()),
+  requests: readCas.query(({ ctx }) => ctx.services.authorities.requests()),
 
-  requestAuthority: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+  requestAuthority: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason: optionalReason }))
     .mutation(({ ctx, input }) =>
       ctx.services.authorities.requestAuthority(actorFromContext(ctx, input.reason)),
     ),
 
-  dropRequest: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+  dropRequest: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/), reason: optionalReason }))
     .mutation(forwardTo((services) => services.authorities.dropRequest)),
 
-  installAuthority: change({
+  installAuthority: mutationProcedure({
     access: 'authorities',
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: 'change-trust',
+    sensitiveAction: 'change-trust',
   })
     .input(z.strictObject({ base64: base64Input(MB), reason }))
     .mutation(({ ctx, input }) => {

@@ -8,7 +8,7 @@ import { withApproval } from '#node/admin/features/access/approvals/require-appr
 import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { ExportedFile } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { importCertificate } from '#node/admin/features/pki/certificates/import-certificate.ts';
-import { isTrustedAuthority } from '#node/admin/features/pki/certificates/known-certificates.ts';
+import { isTrustedCa } from '#node/admin/features/pki/certificates/known-certificates.ts';
 import { trustCertificate } from '#node/admin/features/pki/certificates/trust-certificate.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -26,17 +26,17 @@ import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { attributeValues, type DistinguishedName } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { readIssuingCas } from '#node/pki/ca/own-ca.ts';
 import type { RootKeyRefusal, RootKeyResult } from '#node/pki/ca/root-key.ts';
 import { publicTrustStatus } from '#node/pki/validation/public-trust.ts';
-import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';
+import type { SeenCa } from '#node/pki/validation/untrusted-authorities.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 
-export interface AuthorityRow {
+export interface CaRow {
   readonly authorityId: string;
   /** `smime/<sha256 hex>` of its certificate. */
   readonly certificate: string;
@@ -60,7 +60,7 @@ export interface AuthorityRow {
 }
 
 /** A CA seen in signed mail that is neither trusted nor distrusted. */
-export interface UndecidedAuthority {
+export interface PendingCa {
   /** `smime/<sha256 hex>` of its certificate. */
   readonly id: string;
   readonly name: string;
@@ -77,7 +77,7 @@ export interface UndecidedAuthority {
 }
 
 /** Another organisation's CA that an operator has imported or decided on. */
-export interface PrivateAuthority {
+export interface PrivateCa {
   /** `smime/<sha256 hex>` of its certificate. */
   readonly id: string;
   readonly name: string;
@@ -98,7 +98,7 @@ export interface PendingAuthorityRequest {
 }
 
 export interface AuthoritiesDeps extends ServiceDeps {
-  readonly authority: CertificateAuthority;
+  readonly ca: CertificateAuthority;
   /** Queries all gateways for the CAs they have seen in mail. */
   readonly queryGateways: QueryGateways;
 }
@@ -107,8 +107,7 @@ export interface AuthoritiesDeps extends ServiceDeps {
 export function createTrustDecisionMethods(deps: AuthoritiesDeps) {
   return {
     /** Most recently seen first. */
-    undecided: async (): Promise<readonly UndecidedAuthority[]> =>
-      (await listUndecided(deps)).map(toUndecidedRow),
+    undecided: async (): Promise<readonly PendingCa[]> => (await listUndecided(deps)).map(toUndecidedRow),
     /** `id` may be a prefix. A distrusted CA stays distrusted even if a CA above it is trusted. */
     async decide({ id, trust }: { id: string; trust: 'trusted' | 'distrusted' }, actor: Actor) {
       const undecidedCas = await listUndecided(deps);
@@ -129,39 +128,39 @@ export function createTrustDecisionMethods(deps: AuthoritiesDeps) {
 }
 
 /** Omits our own CAs, public roots, and intermediate CAs that are trusted through their root. */
-function listPrivateAuthorities(deps: ServiceDeps): PrivateAuthority[] {
+function listPrivateCas(deps: ServiceDeps): PrivateCa[] {
   const { models } = deps;
-  const ownHashes = new Set([...models.authorities.authorities()].map(({ facts }) => facts.sha256));
-  return models.certificates.authorities().flatMap((stored) => {
+  const ownHashes = new Set([...models.cas.listActive()].map(({ facts }) => facts.sha256));
+  return models.certificates.listCas().flatMap((stored) => {
     const { sha256, subject: name, notAfter: notAfterMs } = stored.facts;
     if (ownHashes.has(sha256) || stored.origin === 'own-ca') return [];
-    const toRows = (state: PrivateAuthority['state']) => [{ id: `smime/${sha256}`, name, notAfterMs, state }];
+    const toRows = (state: PrivateCa['state']) => [{ id: `smime/${sha256}`, name, notAfterMs, state }];
     if (stored.status === 'revoked') return toRows('revoked');
     if (stored.trust === 'distrusted') return toRows('distrusted');
-    const isAnchor = models.authorities.findAnchor(sha256)?.status === 'trusted';
+    const isAnchor = models.cas.findAnchor(sha256)?.status === 'trusted';
     if (!isAnchor && isDistrustedRoot(models.publicRoots.store, stored.facts.publicKeySha256)) return [];
-    if (!isAnchor && (stored.origin !== 'operator' || isTrustedAuthority(models, stored))) return [];
+    if (!isAnchor && (stored.origin !== 'operator' || isTrustedCa(models, stored))) return [];
     if (notAfterMs < effectiveNowMs(deps)) return toRows('expired');
     return toRows(isAnchor ? 'trusted' : 'untrusted');
   });
 }
 
-async function listUndecided({ queryGateways, models }: AuthoritiesDeps): Promise<SeenAuthority[]> {
-  const isDecided = ({ sha256, der }: SeenAuthority): boolean => {
+async function listUndecided({ queryGateways, models }: AuthoritiesDeps): Promise<SeenCa[]> {
+  const isDecided = ({ sha256, der }: SeenCa): boolean => {
     const stored = models.certificates.get(sha256);
-    const isTrusted = models.authorities.findAnchor(sha256)?.status === 'trusted';
+    const isTrusted = models.cas.findAnchor(sha256)?.status === 'trusted';
     if (isTrusted || stored?.trust === 'distrusted' || stored?.status === 'revoked') return true;
     const certificate = readCertificate(fromBase64Url(der));
-    const facts = toCertificateFacts(certificate, null);
+    const facts = toCertificateDetails(certificate, null);
     return (
-      isTrustedAuthority(models, { facts, status: 'known', trust: 'by-path', origin: 'signed-mail' }) ||
+      isTrustedCa(models, { facts, status: 'known', trust: 'by-path', origin: 'signed-mail' }) ||
       publicTrustStatus(models, [certificate]) !== null
     );
   };
   const gatewaySources = (await queryGateways({ ask: 'authorities' })).flatMap(
     ({ sources }) => sources ?? [],
   );
-  const bySha256 = new Map<string, SeenAuthority>();
+  const bySha256 = new Map<string, SeenCa>();
   for (const sighting of gatewaySources.flatMap(({ authorities = [] }) => authorities)) {
     const existing = bySha256.get(sighting.sha256);
     bySha256.set(sighting.sha256, existing ? mergeSightings(existing, sighting) : sighting);
@@ -172,7 +171,7 @@ async function listUndecided({ queryGateways, models }: AuthoritiesDeps): Promis
 }
 
 /** Merges what two gateways have seen of one CA. */
-const mergeSightings = (a: SeenAuthority, b: SeenAuthority): SeenAuthority => ({
+const mergeSightings = (a: SeenCa, b: SeenCa): SeenCa => ({
   ...a,
   addresses: [...new Set([...a.addresses, ...b.addresses])],
   mails: a.mails + b.mails,
@@ -180,15 +179,8 @@ const mergeSightings = (a: SeenAuthority, b: SeenAuthority): SeenAuthority => ({
   lastAtMs: Math.max(a.lastAtMs, b.lastAtMs),
 });
 
-function toUndecidedRow({
-  sha256,
-  der,
-  addresses,
-  mails,
-  firstAtMs,
-  lastAtMs,
-}: SeenAuthority): UndecidedAuthority {
-  const facts = toCertificateFacts(readCertificate(fromBase64Url(der)), null);
+function toUndecidedRow({ sha256, der, addresses, mails, firstAtMs, lastAtMs }: SeenCa): PendingCa {
+  const facts = toCertificateDetails(readCertificate(fromBase64Url(der)), null);
   return {
     id: `smime/${sha256}`,
     name: facts.subject,
@@ -204,9 +196,9 @@ function toUndecidedRow({
 
 const ROOT_KEY_ERRORS: Readonly<Record<RootKeyRefusal, PlainTextCode>> = {
   unknown: 'ca.noRoot',
-  'key-is-away': 'ca.rootKeyRemoved',
+  'key-offline': 'ca.rootKeyRemoved',
   'key-is-here': 'ca.rootKeyPresent',
-  'another-key': 'ca.notRootKey',
+  'key-mismatch': 'ca.notRootKey',
 };
 
 const toPendingRequest = ({ authorityId, request }: CaRequest): PendingAuthorityRequest => ({
@@ -215,8 +207,8 @@ const toPendingRequest = ({ authorityId, request }: CaRequest): PendingAuthority
 });
 
 export function authoritiesService(deps: AuthoritiesDeps) {
-  const { authority, ledger } = deps;
-  const { rootKey } = authority;
+  const { ca, ledger } = deps;
+  const { rootKey } = ca;
 
   async function unwrap<T>(pending: Promise<RootKeyResult<T>>): Promise<T> {
     const result = await pending.catch(throwRefusal);
@@ -226,18 +218,18 @@ export function authoritiesService(deps: AuthoritiesDeps) {
   }
 
   const isRootKeyOffline = (): boolean =>
-    [...deps.models.authorities.authorities()].some(({ keyIsAway }) => keyIsAway);
+    [...deps.models.cas.listActive()].some(({ isKeyOffline }) => isKeyOffline);
 
   return {
     /** The root comes first. */
     list: () => listAuthorities(deps),
-    private: async (): Promise<readonly PrivateAuthority[]> => listPrivateAuthorities(deps),
+    private: async (): Promise<readonly PrivateCa[]> => listPrivateCas(deps),
     /**
      * Creates the next issuing CA under the root and makes it current. The first call also creates one for the other
      * purpose. Returns the IDs. Rejects with `conflict` if another gateway does this at the same time.
      */
     async createIssuing({ purpose }: { purpose: CaPurpose }, actor: Actor): Promise<readonly string[]> {
-      const ids = await deps.authority.createIssuingCa(purpose, actor).catch((error: Error) => {
+      const ids = await deps.ca.createIssuingCa(purpose, actor).catch((error: Error) => {
         throw errorCode(error) === 'no-such-key' ? rootKeyOfflineError() : toRefusal(error);
       });
       await awaitReadModels(deps);
@@ -245,8 +237,8 @@ export function authoritiesService(deps: AuthoritiesDeps) {
     },
     /** Exports the root's private key as PKCS#12 without removing it. May require four-eyes approval. */
     async saveKey({ password }: { password: string }, actor: Actor): Promise<ExportedFile> {
-      if (isRootKeyOffline()) throw new AdminRefusal('not-allowed', ROOT_KEY_ERRORS['key-is-away']);
-      const action = { act: 'take-root-key', about: {} } as const;
+      if (isRootKeyOffline()) throw new AdminRefusal('not-allowed', ROOT_KEY_ERRORS['key-offline']);
+      const action = { kind: 'take-root-key', about: {} } as const;
       return withApproval(deps, action, actor, async () => {
         const bytes = await unwrap(rootKey.save(password, actor));
         return { fileName: 'root-key.p12', mediaType: 'application/x-pkcs12', bytes };
@@ -258,7 +250,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
     },
     /** Loads the offline root key into this gateway's memory until the returned time. */
     async lendKey(file: KeyFileRequest, actor: Actor): Promise<{ readonly untilMs: number }> {
-      return { untilMs: await unwrap(rootKey.lend(file, actor)) };
+      return { untilMs: await unwrap(rootKey.loadTemporarily(file, actor)) };
     },
     /** Pending CSRs for issuing CAs under an external root. */
     requests: async (): Promise<readonly PendingAuthorityRequest[]> =>
@@ -267,7 +259,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
     async requestForPerson(request: { address: string }, actor: Actor): Promise<{ readonly pem: string }> {
       const address = parseAddressInput(request.address);
       const name = deps.models.users.findEnrolled(address)?.name ?? '';
-      const result = await authority.requestUserCertificate({ address, name }, actor).catch(throwRefusal);
+      const result = await ca.requestUserCertificate({ address, name }, actor).catch(throwRefusal);
       if (result.kind === 'refused') {
         throw refusal(result.refusal === 'not-our-domain' ? 'not-ours' : result.refusal);
       }
@@ -275,16 +267,10 @@ export function authoritiesService(deps: AuthoritiesDeps) {
       return { pem: csrToPem(result.request) };
     },
     async requestAuthority(actor: Actor): Promise<PendingAuthorityRequest> {
-      return toPendingRequest(await authority.requestCa(actor).catch(throwRefusal));
+      return toPendingRequest(await ca.requestCa(actor).catch(throwRefusal));
     },
     async dropRequest({ authorityId }: { authorityId: string }, actor: Actor) {
-      await perform(
-        deps,
-        issuingDecider,
-        ISSUING_STREAM,
-        { type: 'DropAuthorityRequest', authorityId },
-        actor,
-      );
+      await perform(deps, issuingDecider, ISSUING_STREAM, { type: 'CancelCaRequest', authorityId }, actor);
     },
     /** Installs the externally signed certificate and its chain, from PEM, DER or P7B. */
     async installAuthority(
@@ -295,7 +281,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
       if (certificates.length === 0) {
         throw new AdminRefusal('malformed', 'ca.noCertificateInFile');
       }
-      const result = await authority.installCa(certificates, actor).catch(throwRefusal);
+      const result = await ca.installCa(certificates, actor).catch(throwRefusal);
       if (result.kind === 'refused') throw new AdminRefusal('not-allowed', quotedText(result.reason));
       await awaitReadModels(deps);
       return { authorityId: result.authorityId };
@@ -306,7 +292,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
 
 const rootKeyOfflineError = (): AdminRefusal => new AdminRefusal('not-allowed', 'ca.rootKeyOffline');
 
-async function listAuthorities(deps: ServiceDeps): Promise<AuthorityRow[]> {
+async function listAuthorities(deps: ServiceDeps): Promise<CaRow[]> {
   const { models, ledger } = deps;
   const { state } = await readIssuingCas({ ledger });
   const nowMs = effectiveNowMs(deps);
@@ -315,13 +301,13 @@ async function listAuthorities(deps: ServiceDeps): Promise<AuthorityRow[]> {
     if (authorityId === null || status !== 'known' || facts.notAfter < nowMs) continue;
     inUse.set(authorityId, (inUse.get(authorityId) ?? 0) + 1);
   }
-  const visibleAuthorities = [...models.authorities.authorities()].filter(
+  const visibleAuthorities = [...models.cas.listActive()].filter(
     ({ facts }) => !models.certificates.isErased(facts.sha256),
   );
-  return visibleAuthorities.map((authority): AuthorityRow => {
+  return visibleAuthorities.map((authority): CaRow => {
     const { authorityId, purpose = 'root', sha256, der, notAfter, crlUrl } = authority.facts;
     const { subject, issuer } = readCertificate(fromBase64Url(der));
-    const { crl, keyIsAway } = authority;
+    const { crl, isKeyOffline } = authority;
     return {
       authorityId,
       certificate: `smime/${sha256}`,
@@ -331,7 +317,7 @@ async function listAuthorities(deps: ServiceDeps): Promise<AuthorityRow[]> {
       issues: (['people', 'servers'] as const).filter((candidate) => state[candidate] === authorityId),
       notAfterMs: notAfter,
       revoked: models.certificates.get(sha256)?.status === 'revoked',
-      key: keyIsAway ? 'away' : 'here',
+      key: isKeyOffline ? 'away' : 'here',
       inUse: inUse.get(authorityId) ?? 0,
       listUrl: crlUrl,
       list: crl && {

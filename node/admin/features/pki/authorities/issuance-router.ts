@@ -10,17 +10,17 @@ import {
 } from '#domain/pki/certificates/certificate-profile.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
-  read,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
-import { readAuthorities } from './authorities-router.ts';
+import { readCas } from './authorities-router.ts';
 
-const domain = line(253).min(1);
+const domain = singleLineString(253).min(1);
 const perMinute = z.number().int().min(1).max(10_000).nullable().default(null);
 
 const profileSchema = z.strictObject({
@@ -29,8 +29,8 @@ const profileSchema = z.strictObject({
   certificates: z.enum(['one', 'two']),
   organization: z
     .strictObject({
-      name: line(64).min(1),
-      identifier: line(64).min(1),
+      name: singleLineString(64).min(1),
+      identifier: singleLineString(64).min(1),
       country: z.string().regex(/^[A-Z]{2}$/, FIELD_MESSAGES.countryCode),
     })
     .nullable(),
@@ -58,23 +58,28 @@ const planSchema = z.strictObject({
 });
 
 export const issuanceRouter = router({
-  profiles: readAuthorities.query(({ ctx }) => ctx.services.issuance.profiles()),
+  profiles: readCas.query(({ ctx }) => ctx.services.issuance.profiles()),
 
-  setProfile: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+  setProfile: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, profile: profileSchema, reason: optionalReason }))
     .mutation(forwardTo((services) => services.issuance.setProfile)),
 
-  removeProfile: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+  removeProfile: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason: optionalReason }))
     .mutation(forwardTo((services) => services.issuance.removeProfile)),
 
-  reissue: readAuthorities.query(({ ctx }) => ctx.services.issuance.reissue()),
+  reissue: readCas.query(({ ctx }) => ctx.services.issuance.reissue()),
 
-  countReissue: read({ access: 'authorities', scope: 'gateway', past: true, discloses: 'nothing' })
+  countReissue: queryProcedure({
+    access: 'authorities',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ scope: reissueScopeSchema }))
     .query(({ ctx, input }) => ctx.services.issuance.countReissue(input)),
 
-  beginReissue: change({
+  beginReissue: mutationProcedure({
     access: 'authorities',
     scope: 'gateway',
     discloses: 'nothing',
@@ -88,15 +93,15 @@ export const issuanceRouter = router({
       ),
     ),
 
-  pauseReissue: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+  pauseReissue: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason: optionalReason }))
     .mutation(({ ctx, input }) => ctx.services.issuance.pauseReissue(actorFromContext(ctx, input.reason))),
 
-  resumeReissue: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+  resumeReissue: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ perMinute, reason: optionalReason }))
     .mutation(forwardTo((services) => services.issuance.resumeReissue)),
 
-  cancelReissue: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+  cancelReissue: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ reason: optionalReason }))
     .mutation(({ ctx, input }) => ctx.services.issuance.cancelReissue(actorFromContext(ctx, input.reason))),
 });

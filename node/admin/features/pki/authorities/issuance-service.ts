@@ -14,7 +14,12 @@ import {
 } from '#domain/pki/certificates/reissue.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, refusal, type ServiceDeps, type Undated } from '#node/admin/server/api/service-deps.ts';
+import {
+  perform,
+  refusal,
+  type ServiceDeps,
+  type WithOptionalTime,
+} from '#node/admin/server/api/service-deps.ts';
 import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-profile.ts';
 import { issuedAt } from '#node/pki/ca/key-status.ts';
 import { readIssuingCas } from '#node/pki/ca/own-ca.ts';
@@ -48,7 +53,10 @@ export function issuanceService(deps: ServiceDeps) {
   const loadReissue = (): Promise<Reissue> => loadState(ledger, reissueDecider, REISSUE_STREAM);
   const countRemaining = (scope: ReissuePlan['scope'], issuedBeforeMs: number): number =>
     [...usersToReissue(models, scope, issuedBeforeMs, issuedAt)].length;
-  const runCommand = async (command: Undated<Parameters<typeof reissueDecider.decide>[0]>, actor: Actor) => {
+  const runCommand = async (
+    command: WithOptionalTime<Parameters<typeof reissueDecider.decide>[0]>,
+    actor: Actor,
+  ) => {
     await perform(deps, reissueDecider, REISSUE_STREAM, command, actor);
   };
 
@@ -94,7 +102,7 @@ export function issuanceService(deps: ServiceDeps) {
       const userCount = countRemaining(scope, actor.atMs);
       if (userCount === 0) throw refusal('nobody-to-do');
       const about = { scope: scopeLabel(scope), people: String(userCount) };
-      await withApproval(deps, { act: 'reissue-certificates', about, boundInput: plan }, actor, () =>
+      await withApproval(deps, { kind: 'reissue-certificates', about, boundInput: plan }, actor, () =>
         runCommand({ type: 'BeginReissue', plan, people: userCount }, actor),
       );
     },

@@ -206,7 +206,7 @@ async function testIssuer(deps: Deps, settings: IssuerSettings): Promise<IssuerT
   if (!result) {
     throw new AdminRefusal('not-allowed', 'issuers.noTest', { protocol: issuer.protocol });
   }
-  if (result.kind !== 'connected') return { problem: result.why, choices: [] };
+  if (result.kind !== 'connected') return { problem: result.reason, choices: [] };
   const choices = LISTED_SETTINGS.flatMap((setting) =>
     (result.choices[setting] ?? []).map(({ id, name }) => ({
       setting,

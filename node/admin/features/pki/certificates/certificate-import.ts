@@ -27,7 +27,7 @@ import {
 } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bundle.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { certificateAddresses, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findOwnKey, findUpdatedSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
@@ -58,7 +58,7 @@ export interface ImportPurpose {
   readonly domains?: readonly string[];
   readonly trustsRoots?: boolean;
   /** The operator may not manage users' keys, so a file that contains any is rejected. */
-  readonly onlyAuthorities?: boolean;
+  readonly caOnly?: boolean;
 }
 
 export interface ImportRequest extends ImportPurpose {
@@ -286,7 +286,7 @@ async function parseImportFile(deps: ServiceDeps, request: ImportRequest): Promi
     if (password !== '') throw passwordError;
     throw new AdminRefusal('wrong-password', 'certificates.protectedFile');
   }
-  if (request.onlyAuthorities && hasUserKeys(parsed)) {
+  if (request.caOnly && hasUserKeys(parsed)) {
     throw new AdminRefusal('not-allowed', 'certificates.caCertificatesOnly');
   }
   return parsed;
@@ -296,7 +296,7 @@ const hasUserKeys = (parsed: ParsedImport): boolean =>
   parsed.smime.some(({ keys }) => keys.length > 0) ||
   parsed.ownOpenPgp.length + parsed.partnerKeys.length > 0 ||
   readableCertificates(parsed).some(
-    (certificate) => !toCertificateFacts(certificate, null).usages.includes('ca'),
+    (certificate) => !toCertificateDetails(certificate, null).usages.includes('ca'),
   );
 
 async function importSmime(
@@ -399,7 +399,7 @@ async function assignBestKeys(
 
 function selectBestSmimeKeys({ models }: ServiceDeps, address: string, { atMs }: Actor): UserCommand | null {
   const smime = findUpdatedSmimeKeys(models, address, atMs);
-  return smime && { type: 'EquipWithSmime', smime, at: atMs };
+  return smime && { type: 'ProvisionSmime', smime, at: atMs };
 }
 
 /** Prefers a key that can receive encrypted replies, then an imported key, then the one that expires last. */
@@ -432,5 +432,5 @@ async function selectBestOpenPgpKey(
     return a.rank[index]! < b.rank[index]! ? 1 : -1;
   });
   if (!best || best.openPgp.keyId === models.users.findEnrolled(address)?.openPgp?.keyId) return null;
-  return { type: 'EquipWithOpenPgp', openPgp: best.openPgp, at: actor.atMs };
+  return { type: 'ProvisionOpenPgp', openPgp: best.openPgp, at: actor.atMs };
 }

@@ -17,7 +17,7 @@ import {
   toPartnerKeyRow,
 } from './certificate-rows.ts';
 import type { CertificateRow, Conflict } from './certificates-types.ts';
-import { fingerprintFromId, listOwnAuthorities } from './known-certificates.ts';
+import { fingerprintFromId, listOwnCas } from './known-certificates.ts';
 
 /** A list entry with its sort fields. */
 type Entry = Pick<CertificateRow, 'kind' | 'technology' | 'notAfterMs'> & {
@@ -48,7 +48,7 @@ export async function listCertificates(
   };
   const newest = new NewestMatches(request.order ? Infinity : (request.page + 1) * request.pageRows);
   if (technology !== 'openpgp') {
-    for (const source of [listOwnAuthorities(models), models.certificates.all()]) {
+    for (const source of [listOwnCas(models), models.certificates.all()]) {
       for (const certificate of source) {
         if (kind !== null && certificateKind(certificate) !== kind) continue;
         const { subject, issuer, sha256, addresses, notAfter } = certificate.facts;

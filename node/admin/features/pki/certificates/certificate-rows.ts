@@ -15,7 +15,7 @@ import { loadOpenPgpKeys } from './lazy-openpgp.ts';
 export interface RowDeps {
   readonly validator: CertificateValidator;
   readonly nowMs: number;
-  readonly isTrustedAuthority: (authority: KnownCertificate) => boolean;
+  readonly isTrustedCa: (authority: KnownCertificate) => boolean;
   /** Whether a directory lists it for an internal user's mail client. */
   readonly isListedInDirectory: (certificate: KnownCertificate) => boolean;
   readonly isPinned: (stored: KnownCertificate | KnownPartnerKey) => boolean;
@@ -24,7 +24,7 @@ export interface RowDeps {
   /** How long a row waits for its CA's servers before it is marked as being checked. */
   readonly timeoutMs?: number;
   /** Set for a past view, in which no CA is contacted. */
-  readonly isPast?: boolean;
+  readonly isHistorical?: boolean;
 }
 
 export function certificateKind({ facts, origin }: KnownCertificate): CertificateRow['kind'] {
@@ -37,19 +37,18 @@ export async function toCertificateRow(
   {
     validator,
     nowMs,
-    isTrustedAuthority,
+    isTrustedCa,
     isListedInDirectory,
     isPinned,
     undecidedIds,
     timeoutMs,
-    isPast,
+    isHistorical,
   }: RowDeps,
 ): Promise<CertificateRow> {
   const { facts, status, trust, origin } = stored;
-  const isAuthority = facts.usages.includes('ca');
+  const isCa = facts.usages.includes('ca');
   const isInValidityPeriod = nowMs >= facts.notBefore && nowMs <= facts.notAfter;
-  const needsValidation =
-    !isAuthority && trust !== 'distrusted' && status !== 'revoked' && isInValidityPeriod;
+  const needsValidation = !isCa && trust !== 'distrusted' && status !== 'revoked' && isInValidityPeriod;
   const isFirstUse = trust === 'by-path' && isPinned(stored);
   const validity = needsValidation
     ? await withOptionalTimeout(validate({ ...stored, isPinned: isFirstUse }, validator), timeoutMs)
@@ -57,7 +56,7 @@ export async function toCertificateRow(
   const revoked = status === 'revoked' || validity === 'revoked';
   // An operator's trust holds until the CA revokes the certificate.
   const isValid = origin === 'directory' ? isListedInDirectory(stored) : validity === 'good';
-  const isTrusted = trust === 'trusted' || (isAuthority ? isTrustedAuthority(stored) : isValid);
+  const isTrusted = trust === 'trusted' || (isCa ? isTrustedCa(stored) : isValid);
   const isBeingChecked = needsValidation && trust === 'by-path' && validity === null;
   const { publicKey } = readCertificate(fromBase64Url(facts.der));
   const id = `smime/${facts.sha256}`;
@@ -77,7 +76,7 @@ export async function toCertificateRow(
     revoked,
     usable: !revoked && isInValidityPeriod && trust !== 'distrusted' && isTrusted && !undecidedIds.has(id),
     ...(isBeingChecked ? { isBeingChecked } : {}),
-    ...(isPast && needsValidation && origin !== 'own-ca' && { isRevocationUnknown: true }),
+    ...(isHistorical && needsValidation && origin !== 'own-ca' && { isRevocationUnknown: true }),
     origin: origin === 'signed-mail' || origin === 'first-use' || origin === 'changed-key' ? 'mail' : origin,
     ...(isFirstUse && { isTrustedOnFirstUse: true }),
   };
@@ -165,12 +164,12 @@ export async function toOwnKeyRow(key: OwnKey, { nowMs }: RowDeps): Promise<Cert
 /** The issuer names from a certificate up to its root, as far as they are known. */
 export function buildIssuerChain(
   leaf: KnownCertificate,
-  authorities: readonly KnownCertificate[],
+  cas: readonly KnownCertificate[],
 ): { id: string | null; name: string }[] {
   const chain: { id: string | null; name: string }[] = [];
   let current = leaf;
   for (let depth = 0; depth < CHAIN_MAX && current.facts.issuer !== current.facts.subject; depth++) {
-    const issuer = authorities.find((authority) => authority.facts.subject === current.facts.issuer);
+    const issuer = cas.find((authority) => authority.facts.subject === current.facts.issuer);
     chain.push({ id: issuer ? `smime/${issuer.facts.sha256}` : null, name: current.facts.issuer });
     if (!issuer) break;
     current = issuer;

@@ -9,20 +9,20 @@ import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { SUBADDRESS_SEPARATORS } from '#domain/pki/partners/key-assignments.ts';
 import { PROFILE_NAMES } from '#domain/pki/partners/partner.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
-import { exposure, weakening } from '#node/admin/server/api/exposure.ts';
+import { defineExposure, weakeningHooks } from '#node/admin/server/api/exposure.ts';
 import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
-  read,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { KEYS_MAX } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
 import { type ExportedFile, REVOCATION_REASONS } from './certificates-types.ts';
@@ -34,10 +34,10 @@ const PASSWORD_CHARS_MAX = 1024; // For PKCS#12 files from any program.
 const id = z.string().regex(/^(smime|openpgp)\/[0-9a-f]{32,128}$/, FIELD_MESSAGES.certificateId);
 
 const password = z.string().max(PASSWORD_CHARS_MAX).default('');
-const address = line(320).min(3);
+const address = singleLineString(320).min(3);
 
 const fileSchema = z.strictObject({
-  fileName: line(FILE_NAME_CHARS_MAX),
+  fileName: singleLineString(FILE_NAME_CHARS_MAX),
   base64: base64Input(),
   password,
 });
@@ -57,11 +57,11 @@ async function describeWithOwners(
   return { ...input, kind: detail?.kind, issuer: detail?.issuer, addresses: detail?.addresses };
 }
 
-const readCertificates = read({
+const readCertificates = queryProcedure({
   ...KEYS_OR_TRUST,
-  alsoIn: ['trust', 'authorities', 'private-keys'],
+  additionalAreas: ['trust', 'authorities', 'private-keys'],
   scope: 'organisation',
-  past: true,
+  supportsPastView: true,
   discloses: 'nothing',
 });
 
@@ -78,7 +78,7 @@ export const certificatesRouter = router({
 
   /** Lists the certificates and keys of `owner`, which is an address or a domain. */
   of: readCertificates
-    .input(z.strictObject({ owner: line(320).min(1) }))
+    .input(z.strictObject({ owner: singleLineString(320).min(1) }))
     .query(({ ctx, input }) => ctx.services.certificates.listByOwner(input)),
 
   get: readCertificates.input(z.strictObject({ id })).query(async ({ ctx, input }) => {
@@ -89,20 +89,20 @@ export const certificatesRouter = router({
   }),
 
   /** Previews an import. It is a mutation only because the file must be sent by POST. */
-  look: change({ ...KEYS_OR_TRUST, scope: 'gateway', discloses: 'nothing', storesResponse: true })
+  look: mutationProcedure({ ...KEYS_OR_TRUST, scope: 'gateway', discloses: 'nothing', storesResponse: true })
     .input(fileSchema)
     .mutation(({ ctx, input: { fileName, base64, password } }) => {
       const bytes = Buffer.from(base64, 'base64');
-      const onlyAuthorities = !mayChange(ctx, 'certificates');
-      return ctx.services.certificates.preview({ fileName, bytes, password, onlyAuthorities });
+      const caOnly = !mayChange(ctx, 'certificates');
+      return ctx.services.certificates.preview({ fileName, bytes, password, caOnly });
     }),
 
-  import: change({
+  import: mutationProcedure({
     ...KEYS_OR_TRUST,
     scope: 'gateway',
     discloses: 'nothing',
     storesResponse: true,
-    exposes: exposure<z.infer<typeof fileSchema>>('change-keys', {
+    sensitiveAction: defineExposure<z.infer<typeof fileSchema>>('change-keys', {
       async describe({ fileName, base64, password }, { certificates }) {
         const bytes = Buffer.from(base64, 'base64');
         const { entries } = await certificates.preview({ fileName, bytes, password });
@@ -120,30 +120,30 @@ export const certificatesRouter = router({
     .mutation(({ ctx, input }) => {
       const bytes = Buffer.from(input.base64, 'base64');
       const { fileName, password } = input;
-      const onlyAuthorities = !mayChange(ctx, 'certificates');
+      const caOnly = !mayChange(ctx, 'certificates');
       return ctx.services.certificates.import(
-        { fileName, bytes, password, onlyAuthorities },
+        { fileName, bytes, password, caOnly },
         actorFromContext(ctx, input.reason),
       );
     }),
 
   /** Public parts only. */
-  export: read({
+  export: queryProcedure({
     ...KEYS_OR_TRUST,
-    alsoIn: ['trust', 'authorities'],
+    additionalAreas: ['trust', 'authorities'],
     scope: 'organisation',
-    past: true,
+    supportsPastView: true,
     discloses: dataExport('id', 'format'),
   })
     .input(z.strictObject({ id, format: z.enum(['pem', 'der', 'p7b', 'openpgp-armored', 'openpgp-binary']) }))
     .query(async ({ ctx, input }) => toBase64File(await ctx.services.certificates.export(input))),
 
-  exportMany: read({
+  exportMany: queryProcedure({
     ...KEYS_OR_TRUST,
     scope: 'gateway',
-    past: true,
+    supportsPastView: true,
     discloses: dataExport('kind', 'search'),
-    costly: true,
+    expensive: true,
   })
     .input(
       z.strictObject({ search: z.string().trim().max(320).default(''), kind: z.enum(['own', 'partner']) }),
@@ -151,17 +151,17 @@ export const certificatesRouter = router({
     .query(async ({ ctx, input }) => toBase64File(await ctx.services.certificates.exportMany(input))),
 
   /** Exports a private key and records that with its reason. A call without a password requests approval, if needed. */
-  exportPrivate: change({
+  exportPrivate: mutationProcedure({
     access: 'private-keys',
     scope: 'gateway',
     discloses: { recordedAs: 'PrivateKeyExported' },
     dangerous: true,
     approval: 'export-private-key',
-    exposes: exposure<{ id: string }>('export-private-key', {
-      notifies: async ({ id }, { certificates }) =>
+    sensitiveAction: defineExposure<{ id: string }>('export-private-key', {
+      getAffectedUsers: async ({ id }, { certificates }) =>
         ((await certificates.get(id))?.addresses ?? []).map((to) => ({ to, kind: 'keyExported' })),
     }),
-    costly: true,
+    expensive: true,
   })
     .input(z.strictObject({ id, password, reason }))
     .mutation(async ({ ctx, input: { reason: auditReason, ...request } }) =>
@@ -170,11 +170,21 @@ export const certificatesRouter = router({
       ),
     ),
 
-  conflicts: read({ ...KEYS_OR_TRUST, scope: 'gateway', past: true, discloses: 'nothing' })
+  conflicts: queryProcedure({
+    ...KEYS_OR_TRUST,
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(z.strictObject(pageInput('address')))
     .query(({ ctx, input }) => ctx.services.certificates.conflicts(input)),
 
-  endings: read({ ...KEYS_OR_TRUST, scope: 'gateway', past: true, discloses: 'nothing' })
+  endings: queryProcedure({
+    ...KEYS_OR_TRUST,
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(
       z.strictObject({
         ...pageInput('name', 'what', 'endsAtMs'),
@@ -186,23 +196,28 @@ export const certificatesRouter = router({
     )
     .query(({ ctx, input }) => ctx.services.certificates.listExpiring(input)),
 
-  recoverable: read({ access: 'private-keys', scope: 'gateway', past: true, discloses: 'nothing' })
+  recoverable: queryProcedure({
+    access: 'private-keys',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ address }))
     .query(({ ctx, input }) => ctx.services.certificates.recoverable(input)),
 
-  recover: change({
+  recover: mutationProcedure({
     access: 'private-keys',
     scope: 'gateway',
     discloses: { recordedAs: 'PrivateKeyExported' },
     dangerous: true,
-    exposes: exposure<{ address: string }>('export-private-key', {
-      notifies: ({ address }) => [{ to: address, kind: 'keyExported' }],
+    sensitiveAction: defineExposure<{ address: string }>('export-private-key', {
+      getAffectedUsers: ({ address }) => [{ to: address, kind: 'keyExported' }],
     }),
   })
     .input(
       z.strictObject({
         address,
-        keyIds: z.array(line(128).min(1)).min(1).max(KEYS_MAX),
+        keyIds: z.array(singleLineString(128).min(1)).min(1).max(KEYS_MAX),
         password,
         reason,
       }),
@@ -211,15 +226,15 @@ export const certificatesRouter = router({
       toBase64File(await ctx.services.certificates.recover(request, actorFromContext(ctx, auditReason))),
     ),
 
-  setTrust: change({
+  setTrust: mutationProcedure({
     ...KEYS_OR_TRUST,
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: exposure<{ id: string; trust: string }>('change-keys', {
+    sensitiveAction: defineExposure<{ id: string; trust: string }>('change-keys', {
       when: ({ trust }) => trust === 'trusted',
       describe: describeWithOwners,
     }),
-    weakens: weakening<{ id: string; trust: string }>({
+    weakensSecurity: weakeningHooks<{ id: string; trust: string }>({
       when: ({ trust }) => trust === 'distrusted',
       describe: describeWithOwners,
     }),
@@ -238,11 +253,11 @@ export const certificatesRouter = router({
     }),
 
   /** For an external recipient's key that is not merely superseded, also puts the queued messages encrypted to it on hold. */
-  revoke: change({
+  revoke: mutationProcedure({
     ...KEYS_OR_TRUST,
     scope: 'organisation',
     discloses: 'nothing',
-    weakens: weakening({ describe: describeWithOwners }),
+    weakensSecurity: weakeningHooks({ describe: describeWithOwners }),
   })
     .input(
       z.strictObject({
@@ -260,12 +275,12 @@ export const certificatesRouter = router({
       );
     }),
 
-  renewKey: change({ access: 'certificates', scope: 'organisation', discloses: 'nothing' })
+  renewKey: mutationProcedure({ access: 'certificates', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ id, reason: optionalReason }))
     .mutation(forwardTo((services) => services.certificates.renewKey)),
 
   /** A mutation, because the export is recorded. */
-  exportRevocation: change({
+  exportRevocation: mutationProcedure({
     access: 'certificates',
     scope: 'gateway',
     discloses: { recordedAs: 'RevocationExported' },
@@ -278,11 +293,11 @@ export const certificatesRouter = router({
       ),
     ),
 
-  chooseProfile: change({
+  chooseProfile: mutationProcedure({
     access: 'certificates',
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: 'change-keys',
+    sensitiveAction: 'change-keys',
   })
     .input(
       z.strictObject({
@@ -298,13 +313,13 @@ export const certificatesRouter = router({
     )
     .mutation(forwardTo((services) => services.certificates.chooseProfile)),
 
-  assign: change({
+  assign: mutationProcedure({
     ...KEYS_OR_TRUST,
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: exposure<{ id: string; to: string }>('change-keys', {
+    sensitiveAction: defineExposure<{ id: string; to: string }>('change-keys', {
       describe: describeWithOwners,
-      notifies: async ({ to }, { users }) =>
+      getAffectedUsers: async ({ to }, { users }) =>
         (await users.domains()).some(({ domain }) => to.toLowerCase().endsWith(`@${domain}`))
           ? [{ to, kind: 'keyAssigned' }]
           : [],
@@ -316,11 +331,11 @@ export const certificatesRouter = router({
       await ctx.services.certificates.assign(request, actorFromContext(ctx, auditReason));
     }),
 
-  unassign: change({
+  unassign: mutationProcedure({
     ...KEYS_OR_TRUST,
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: exposure<{ id: string }>('change-keys', { describe: describeWithOwners }),
+    sensitiveAction: defineExposure<{ id: string }>('change-keys', { describe: describeWithOwners }),
   })
     .input(z.strictObject({ id, to: address, reason }))
     .mutation(async ({ ctx, input: { reason: auditReason, ...request } }) => {
@@ -328,42 +343,52 @@ export const certificatesRouter = router({
       await ctx.services.certificates.unassign(request, actorFromContext(ctx, auditReason));
     }),
 
-  chooseTagMark: change({
+  chooseTagMark: mutationProcedure({
     access: 'certificates',
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: 'change-keys',
+    sensitiveAction: 'change-keys',
   })
     .input(
       z.strictObject({
-        domain: line(255).min(3),
+        domain: singleLineString(255).min(3),
         mark: z.enum(SUBADDRESS_SEPARATORS),
         reason: optionalReason,
       }),
     )
     .mutation(forwardTo((services) => services.certificates.chooseTagMark)),
 
-  firstUse: read({ ...KEYS_OR_TRUST, scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.certificates.firstUse(),
-  ),
+  firstUse: queryProcedure({
+    ...KEYS_OR_TRUST,
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.certificates.firstUse()),
 
-  firstUseKeys: read({ ...KEYS_OR_TRUST, scope: 'gateway', past: true, discloses: 'nothing' })
+  firstUseKeys: queryProcedure({
+    ...KEYS_OR_TRUST,
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(z.strictObject(pageInput('address', 'sinceMs')))
     .query(({ ctx, input }) => ctx.services.certificates.firstUseKeys(input)),
 
-  chooseFirstUse: change({
+  chooseFirstUse: mutationProcedure({
     access: 'trust',
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: exposure<{ enabled: boolean | null }>('change-trust', {
+    sensitiveAction: defineExposure<{ enabled: boolean | null }>('change-trust', {
       when: ({ enabled }) => enabled !== false,
     }),
-    weakens: weakening<{ enabled: boolean | null }>({ when: ({ enabled }) => enabled === false }),
+    weakensSecurity: weakeningHooks<{ enabled: boolean | null }>({
+      when: ({ enabled }) => enabled === false,
+    }),
   })
-    .input(z.strictObject({ domain: line(255).min(1), enabled: z.boolean().nullable(), reason }))
-    .mutation(forwardTo((services) => services.certificates.chooseFirstUse)),
+    .input(z.strictObject({ domain: singleLineString(255).min(1), enabled: z.boolean().nullable(), reason }))
+    .mutation(forwardTo((services) => services.certificates.setTrustOnFirstUse)),
 
-  createKeys: change({
+  createKeys: mutationProcedure({
     access: 'certificates',
     scope: 'organisation',
     discloses: 'nothing',

@@ -21,7 +21,7 @@ import {
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { type ExpiryRow, isAutoRenewed, isRoutine, listExpiries } from '#node/pki/ca/expiries.ts';
+import { type ExpiryRow, isAutoRenewed, isRoutineCrlExpiry, listExpiries } from '#node/pki/ca/expiries.ts';
 import { readIssuingCas } from '#node/pki/ca/own-ca.ts';
 import { SHARED_CERTIFICATE_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
@@ -49,12 +49,7 @@ import { createKeys, renewOwnKey } from './create-keys.ts';
 import { listFirstUseKeys, listFirstUseSettings, setFirstUse } from './first-use.ts';
 import { assignKey, getKeyAssignments, setSubaddressSeparator } from './key-assignments.ts';
 import { findRecoverableKeys, recoverKeys } from './key-recovery.ts';
-import {
-  findCertificate,
-  fingerprintFromId,
-  isTrustedAuthority,
-  listOwnAuthorities,
-} from './known-certificates.ts';
+import { findCertificate, fingerprintFromId, isTrustedCa, listOwnCas } from './known-certificates.ts';
 import { listOwnerKeys } from './owner-keys.ts';
 import { chooseProfile, listPartnerCapabilities } from './partner-profiles.ts';
 import { exportPrivateKey, isHsmKey } from './private-export.ts';
@@ -65,7 +60,7 @@ const LIST_TIMEOUT_MS = 400; // The operator is typing: slower results arrive wi
 
 export interface CertificatesDeps extends ServiceDeps {
   readonly validator: CertificateValidator;
-  readonly authority: CertificateAuthority;
+  readonly ca: CertificateAuthority;
   readonly holdForKey?: (key: WithdrawnKey, actor: Actor) => Promise<KeyHolds>;
 }
 
@@ -90,11 +85,11 @@ export function certificatesService(deps: CertificatesDeps) {
     return {
       validator: deps.validator,
       nowMs,
-      isTrustedAuthority: (authority) => isTrustedAuthority(models, authority),
+      isTrustedCa: (authority) => isTrustedCa(models, authority),
       isListedInDirectory,
       isPinned: (stored) => models.partners.hasPinned(stored),
       undecidedIds,
-      isPast: deps.past !== undefined,
+      isHistorical: deps.pastView !== undefined,
     };
   };
   return {
@@ -138,8 +133,8 @@ export function certificatesService(deps: CertificatesDeps) {
       const rows = listExpiries(deps, nowMs, untilMs).filter(
         ({ what, name, endsAtMs }) =>
           endsAtMs <= untilMs &&
-          (routine || !isRoutine({ what, endsAtMs }, nowMs)) &&
-          !(deps.past && what === 'server-file') && // Files on disk have no history.
+          (routine || !isRoutineCrlExpiry({ what, endsAtMs }, nowMs)) &&
+          !(deps.pastView && what === 'server-file') && // Files on disk have no history.
           matchesOwner(what) &&
           matchesSearch(search, name),
       );
@@ -173,7 +168,7 @@ export function certificatesService(deps: CertificatesDeps) {
     ): Promise<KeyHolds | null> {
       if (models.certificates.getWithContents(fingerprintFromId(id))) {
         await requireNotIssuing(deps, fingerprintFromId(id));
-        const result = await deps.authority.revoke(fingerprintFromId(id), reason, actor).catch(throwRefusal);
+        const result = await deps.ca.revoke(fingerprintFromId(id), reason, actor).catch(throwRefusal);
         if (result.kind === 'refused') throw refusal(result.refusal);
         await awaitReadModels(deps);
       } else await revokeOpenPgp(deps, fingerprintFromId(id), reason, actor);
@@ -199,7 +194,7 @@ export function certificatesService(deps: CertificatesDeps) {
     /** The domains whose users' first keys are trusted for encryption. */
     firstUse: async () => listFirstUseSettings(deps),
     /** Null removes a domain's own setting. Keys that were already accepted stay in use. */
-    chooseFirstUse: setFirstUse.bind(null, deps),
+    setTrustOnFirstUse: setFirstUse.bind(null, deps),
     firstUseKeys: (request: PageRequest) =>
       listFirstUseKeys(deps, request, { ...createRowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
     /** Creates a user's keys now rather than on first use. Returns the new IDs. */
@@ -234,7 +229,7 @@ function isOrderedByAcme(deps: CertificatesDeps, { what, name }: ExpiryRow): boo
 
 /** The current issuing CA cannot be revoked, because nobody would trust what it issues afterwards. */
 async function requireNotIssuing({ models, ledger }: CertificatesDeps, sha256: string): Promise<void> {
-  const authority = [...models.authorities.authorities()].find(({ facts }) => facts.sha256 === sha256);
+  const authority = [...models.cas.listActive()].find(({ facts }) => facts.sha256 === sha256);
   if (!authority) return;
   const { people: usersCa, servers: serversCa } = (await readIssuingCas({ ledger })).state;
   if (![usersCa, serversCa].includes(authority.facts.authorityId)) return;
@@ -255,7 +250,7 @@ async function loadDetail(
     return {
       ...row,
       ...readSerialAndSubject(stored),
-      chain: buildIssuerChain(stored, [...listOwnAuthorities(models), ...models.certificates.authorities()]),
+      chain: buildIssuerChain(stored, [...listOwnCas(models), ...models.certificates.listCas()]),
       problems: listProblems(row, rowDeps),
       revokedAtMs: stored.revocation?.at ?? null,
       revocationReason: stored.revocation?.reason ?? '',

@@ -2,7 +2,7 @@
 
 import type { Message } from '#domain/kernel/text/message.ts';
 import type { SubaddressSeparator } from '#domain/pki/partners/key-assignments.ts';
-import type { MailForm, ProfileName } from '#domain/pki/partners/partner.ts';
+import type { MessageFormat, ProfileName } from '#domain/pki/partners/partner.ts';
 
 export interface CertificateRow {
   /** `smime/<sha256 hex>` or `openpgp/<fingerprint hex>`. */
@@ -46,7 +46,7 @@ export interface PartnerCapabilitiesRow {
   /** `automatic` follows the announced capabilities. */
   readonly profile: ProfileName;
   /** The message format chosen with the profile. The rules decide absent fields. */
-  readonly form: MailForm;
+  readonly form: MessageFormat;
   /**
    * The cipher for a message to this recipient alone, such as `AES-256-GCM`. `keyTransport` is `rsa-pkcs1`,
    * `rsa-oaep-sha256`, `ecdh` or `ml-kem`.
@@ -61,8 +61,8 @@ export interface PartnerCapabilitiesRow {
 export interface ProfileChoice {
   readonly address: string;
   readonly profile: ProfileName;
-  readonly signForm?: MailForm['signForm'] | 'rules';
-  readonly headers?: MailForm['headers'] | 'rules';
+  readonly signForm?: MessageFormat['signForm'] | 'rules';
+  readonly headers?: MessageFormat['headers'] | 'rules';
 }
 
 /** The additional addresses that a key is used for, and how subaddresses are treated in their domains. */

@@ -20,7 +20,7 @@ import { loadOpenPgpProvisioning } from './lazy-openpgp.ts';
 
 /** `address` may also be one of our domains. `forceReissue` issues a certificate even if a valid one exists. */
 export async function createKeys(
-  deps: ServiceDeps & { readonly authority: CertificateAuthority },
+  deps: ServiceDeps & { readonly ca: CertificateAuthority },
   request: { address: string; technology: 'smime' | 'openpgp'; forceReissue?: boolean },
   actor: Actor,
 ): Promise<string[]> {
@@ -40,10 +40,7 @@ export async function createKeys(
       if (result.kind === 'refused') throw refusal(result.refusal);
       ids = [`openpgp/${result.fingerprint}`];
     } else {
-      const result = await deps.authority.enrol(
-        { address, name, ...(request.forceReissue && { reissue }) },
-        meta,
-      );
+      const result = await deps.ca.enrol({ address, name, ...(request.forceReissue && { reissue }) }, meta);
       if (result.kind === 'refused') throw refusal(result.refusal);
       const { signature, encryption } = result.smime;
       // Domain keys are mainly for decryption, so list that certificate first.

@@ -9,12 +9,12 @@ import {
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { errorNote, keyNote, NO_NOTE, type Note } from './import-notes.ts';
-import { isTrustedAuthority } from './known-certificates.ts';
+import { isTrustedCa } from './known-certificates.ts';
 
 export async function importCertificate(
   deps: ServiceDeps,
@@ -23,7 +23,7 @@ export async function importCertificate(
   actor: Actor,
   index: number,
 ): Promise<ImportEntry> {
-  const facts = toCertificateFacts(certificate, keyId);
+  const facts = toCertificateDetails(certificate, keyId);
   const base = toImportEntry(facts);
   const existing = deps.models.certificates.get(facts.sha256);
   if (existing) return { ...base, ...(await trustExisting(deps, existing, actor, index)) };
@@ -53,7 +53,7 @@ export function previewCertificate(
   certificate: X509Certificate,
   atMs: number,
 ): ImportEntry {
-  const facts = toCertificateFacts(certificate, null);
+  const facts = toCertificateDetails(certificate, null);
   const outcome = deps.models.certificates.get(facts.sha256) ? 'already-known' : 'new';
   return { ...toImportEntry(facts), outcome, ...buildImportNote(deps, facts, atMs) };
 }
@@ -103,7 +103,7 @@ function buildImportNote({ models }: ServiceDeps, facts: CertificateDetails, atM
   if (usages.includes('ca')) {
     if (addresses.length > 0) return keyNote('markedAsCa');
     const authority = { status: 'known', trust: 'by-path', origin: 'operator', facts } as const;
-    return isTrustedAuthority(models, authority) ? NO_NOTE : keyNote('untrustedCa');
+    return isTrustedCa(models, authority) ? NO_NOTE : keyNote('untrustedCa');
   }
   if (atMs > notAfter) return keyNote('expired');
   if (addresses.length === 0) return keyNote('noAddress');

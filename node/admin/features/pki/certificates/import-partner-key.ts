@@ -5,7 +5,7 @@ import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-ke
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { fingerprintToKeyId } from '#node/formats/crypto/openpgp/fingerprint.ts';
-import { toPartnerKeyFacts } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
+import { toPartnerKeyDetails } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import type { OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-key.ts';
 import type { StandaloneRevocation } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
@@ -36,7 +36,7 @@ export async function importPartnerKey(
     type: 'ImportPartnerKey' as const,
     fingerprint: key.fingerprint,
     origin: 'operator' as const,
-    ...toPartnerKeyFacts(key),
+    ...toPartnerKeyDetails(key),
     revoked: key.status === 'revoked',
     at: actor.atMs,
   };

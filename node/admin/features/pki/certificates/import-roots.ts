@@ -3,11 +3,11 @@
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { keyNote, type Note } from './import-notes.ts';
-import { isTrustedAuthority } from './known-certificates.ts';
+import { isTrustedCa } from './known-certificates.ts';
 import { trustCertificate } from './trust-certificate.ts';
 
 /** Returns the entry with the outcome of trusting it. The read models must already reflect the import. */
@@ -20,7 +20,7 @@ export async function trustRoot(
 ): Promise<ImportEntry> {
   const refuse = (note: Note): ImportEntry => ({ ...entry, outcome: 'refused', ...note });
   if (entry.what !== 'authority' || entry.outcome === 'refused') return entry;
-  const facts = toCertificateFacts(certificate, null);
+  const facts = toCertificateDetails(certificate, null);
   const stored = deps.models.certificates.get(facts.sha256);
   const authority = stored ?? ({ status: 'known', trust: 'by-path', origin: 'operator', facts } as const);
   if (authority.status === 'revoked') return refuse(keyNote('revoked'));
@@ -29,7 +29,7 @@ export async function trustRoot(
     return refuse(keyNote('staysDistrusted'));
   if (!certificate.isSelfIssued) return { ...entry, ...keyNote('intermediate') };
   const name = facts.subject;
-  if (isTrustedAuthority(deps.models, authority))
+  if (isTrustedCa(deps.models, authority))
     return { ...entry, name, outcome: 'already-known', ...keyNote('alreadyTrusted') };
   if (actor.atMs >= facts.notAfter) return refuse(keyNote('expiredRoot'));
   // `openssl req -x509` marks a user's certificate as a CA. Trusting it would let that user sign as anyone.

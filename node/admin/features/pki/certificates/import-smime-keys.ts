@@ -6,7 +6,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { ImportEntry } from './certificates-types.ts';
 import { errorNote, formatDate, joinNotes, keyNote, type Note, namedNote } from './import-notes.ts';
 import { createSealTarget, notInMailDomainsNote, type OwnKeySource, recordOwnKey } from './import-own-key.ts';
@@ -89,7 +89,7 @@ export async function importSmimeKey(
   const matching = [...certificates, ...storedCertificates].filter(
     (candidate) => candidate.publicKeySha256 === publicKeySha256,
   );
-  const facts = matching.map((certificate) => toCertificateFacts(certificate, null));
+  const facts = matching.map((certificate) => toCertificateDetails(certificate, null));
   const reject = (label: string, note: Note): ImportedSmimeKey => ({
     entry: refusedKeyEntry(label, note),
     publicKeySha256,

@@ -10,7 +10,7 @@ import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 export const KEYS_OR_TRUST = {
   access: 'certificates',
   roles: ['user-operator', 'ca-operator'],
-  alsoIn: ['trust'],
+  additionalAreas: ['trust'],
 } as const;
 
 type KeyArea = 'certificates' | 'trust';

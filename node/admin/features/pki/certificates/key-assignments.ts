@@ -55,7 +55,7 @@ export async function setSubaddressSeparator(
 ): Promise<void> {
   const target = canonicalDomain(request.domain.replace(/^@/, ''));
   if (target === null) throw new AdminRefusal('malformed', 'input.invalidDomain', { value: request.domain });
-  const command = { type: 'ChooseTagMark', target, mark: request.mark } as const;
+  const command = { type: 'SetSubaddressSeparator', target, mark: request.mark } as const;
   await perform(deps, keyAssignmentDecider, keyAssignmentStream(target), command, actor);
 }
 

@@ -162,7 +162,7 @@ export async function recoverKeys(
     throw new AdminRefusal('not-exportable', 'certificates.recoveryKeyInHsm', { id: hsmKey.row.id });
   const keyIds = selectedKeys.map(({ row }) => row.keyId).sort();
   const about = { owner: address, key: selectedKeys.map(({ row }) => row.id).join(', ') };
-  const action = { act: 'export-private-key', about, boundInput: { keyIds } } as const;
+  const action = { kind: 'export-private-key', about, boundInput: { keyIds } } as const;
   const password = await validateExportPassword(deps, action, request.password, actor);
   return withApproval(deps, action, actor, async () => {
     try {
@@ -208,7 +208,7 @@ async function exportKeyFiles(
         certificates: certificates.map(({ facts }) => Buffer.from(facts.der, 'base64url')),
         friendlyName: toFriendlyName(certificates[0]!),
       })),
-      authorities: [...new Map(issuers.map((issuer) => [issuer.sha256, issuer.der])).values()],
+      caCertificates: [...new Map(issuers.map((issuer) => [issuer.sha256, issuer.der])).values()],
       password,
     });
     files.push({ name: `${name}.p12`, bytes });

@@ -5,7 +5,7 @@
 
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import { publicTrustStatus } from '#node/pki/validation/public-trust.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
@@ -14,13 +14,13 @@ import type { ReadModels } from '#projections/read-models.ts';
 /** The fingerprint in `smime/<sha256 hex>` or `openpgp/<fingerprint hex>`. */
 export const fingerprintFromId = (id: string): string => id.slice(id.indexOf('/') + 1);
 
-export function listOwnAuthorities(models: ReadModels): KnownCertificate[] {
-  const rootAuthorities = [...models.authorities.authorities()].filter(
+export function listOwnCas(models: ReadModels): KnownCertificate[] {
+  const rootAuthorities = [...models.cas.listActive()].filter(
     ({ facts }) => !models.certificates.get(facts.sha256), // An issuing CA has its own certificate stream.
   );
   return rootAuthorities.map(({ facts }) => ({
     status: 'known',
-    facts: toCertificateFacts(readCertificate(fromBase64Url(facts.der)), facts.keyId),
+    facts: toCertificateDetails(readCertificate(fromBase64Url(facts.der)), facts.keyId),
     origin: 'own-ca',
     authorityId: facts.authorityId,
     trust: 'trusted',
@@ -34,13 +34,13 @@ export function listOwnAuthorities(models: ReadModels): KnownCertificate[] {
 export function findCertificate(models: ReadModels, sha256: string): KnownCertificate | null {
   return (
     models.certificates.getWithContents(sha256) ??
-    listOwnAuthorities(models).find((authority) => authority.facts.sha256 === sha256) ??
+    listOwnCas(models).find((authority) => authority.facts.sha256 === sha256) ??
     null
   );
 }
 
 /** Whether this CA or one above it is trusted, by an operator or as a public root. */
-export function isTrustedAuthority(
+export function isTrustedCa(
   models: ReadModels,
   authority: Pick<KnownCertificate, 'status' | 'trust' | 'origin' | 'facts'>,
 ): boolean {

@@ -38,7 +38,7 @@ export async function exportPrivateKey(
   actor: Actor,
 ): Promise<ExportedFile> {
   const { keyId, certificate, owner, exportFile } = findExportableKey(deps, id);
-  const action = { act: 'export-private-key', about: { key: id, owner } } as const;
+  const action = { kind: 'export-private-key', about: { key: id, owner } } as const;
   await validateExportPassword(deps, action, password, actor);
   return withApproval(deps, action, actor, async () => {
     const command = { type: 'RecordKeyExport', keyId, certificate } as const;
@@ -75,11 +75,11 @@ function findExportableKey({ models, keys }: ServiceDeps, id: string): Exportabl
       owner: addresses.join(', '),
       async exportFile(password) {
         const leaf = readCertificate(fromBase64Url(certificate.facts.der));
-        const authorities = getKnownIssuerChain(models, leaf).map(({ der }) => der);
+        const caCertificates = getKnownIssuerChain(models, leaf).map(({ der }) => der);
         const friendlyName = addresses[0] ?? certificate.facts.subject;
         const bytes = await keys.exportPkcs12({
           keys: [{ keyId, certificates: [leaf.der], friendlyName }],
-          authorities,
+          caCertificates,
           password,
         });
         const fileName = `${exportBaseName(addresses, fingerprint)}.p12`;

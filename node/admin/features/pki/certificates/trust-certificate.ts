@@ -25,7 +25,7 @@ export async function trustCertificate(
   if (trust === 'trusted' && isDistrustedRoot(deps.models.publicRoots.store, publicKeySha256)) {
     throw new AdminRefusal('not-allowed', 'certificates.distrustedRoot');
   }
-  if (usages.includes('ca') && (trust === 'trusted' || deps.models.authorities.findAnchor(sha256))) {
+  if (usages.includes('ca') && (trust === 'trusted' || deps.models.cas.findAnchor(sha256))) {
     const command =
       trust === 'trusted'
         ? ({ type: 'AddTrustAnchor', sha256, der, subject, notAfter, isCa: true } as const)
@@ -38,7 +38,7 @@ export async function trustCertificate(
     deps,
     certificateDecider,
     stream,
-    { type, again: isForeignUpload(deps.models, stream, null) },
+    { type, force: isForeignUpload(deps.models, stream, null) },
     actor,
   );
 }
@@ -59,7 +59,7 @@ export async function trustPartnerKey(
     deps,
     partnerKeyDecider,
     stream,
-    { type, again: isForeignUpload(deps.models, stream, null) },
+    { type, force: isForeignUpload(deps.models, stream, null) },
     actor,
   );
   const { certifyKey, isCertifiedBy } = await loadOpenPgpCertification();

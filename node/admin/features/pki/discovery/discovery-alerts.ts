@@ -22,7 +22,7 @@ export function discoveryAlerts({ models, fetch }: { models: ReadModels; fetch: 
     if (cached && nowMs - cached.atMs < CHECK_INTERVAL_MS) return cached.texts;
     const entry = { texts: cached?.texts ?? [], atMs: nowMs };
     dnsCache.set(domain, entry);
-    fetch.dnsRecords({ name: recordName(domain), type: 'TXT', timeoutMs: DNS_TIMEOUT_MS }).then(
+    fetch.resolveRecords({ name: recordName(domain), type: 'TXT', timeoutMs: DNS_TIMEOUT_MS }).then(
       (result) => {
         if (result.kind === 'none') entry.texts = [];
         if (result.kind !== 'ok') return;

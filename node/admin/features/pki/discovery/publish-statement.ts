@@ -25,7 +25,7 @@ import { checkDomainKey } from '#node/pki/keyring/discovered-keys.ts';
 import { appendWithRetry, metaForStep } from '#node/storage/ledger/execute.ts';
 
 export interface PublishDeps extends ServiceDeps {
-  readonly authority: CertificateAuthority;
+  readonly ca: CertificateAuthority;
 }
 
 const ED25519_KEY_BYTES = 32;
@@ -65,8 +65,8 @@ async function ensureKeys(deps: PublishDeps, domain: string, actor: Actor): Prom
 async function createSigner(deps: ServiceDeps, domain: string, actor: Actor): Promise<StatementSigner> {
   const owner = { kind: 'authority', id: `discovery-${domain}` } as const;
   const meta = metaForStep(actor, 'signing key');
-  const { keyId, publicKey, draft } = await generateKey(deps, { type: 'ed25519' }, owner, 'sign', meta);
-  const event = draft(0);
+  const { keyId, publicKey, buildEvent } = await generateKey(deps, { type: 'ed25519' }, owner, 'sign', meta);
+  const event = buildEvent(0);
   await appendWithRetry(deps.ledger, [event], { stream: event.stream, version: 0 });
   await awaitReadModels(deps);
   return { keyId, publicKey: Buffer.from(publicKey.subarray(-ED25519_KEY_BYTES)).toString('hex') };

@@ -3,27 +3,35 @@
 import { z } from 'zod';
 import { KEYS_OR_TRUST } from '#node/admin/features/pki/certificates/key-access.ts';
 import {
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
-  read,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 
-const domain = line(253).min(3);
+const domain = singleLineString(253).min(3);
 
 export const domainKeysRouter = router({
-  list: read({ ...KEYS_OR_TRUST, scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.domainKeys.list(),
-  ),
+  list: queryProcedure({
+    ...KEYS_OR_TRUST,
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.domainKeys.list()),
 
-  renew: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
+  renew: mutationProcedure({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, technology: z.enum(['smime', 'openpgp']), reason: optionalReason }))
     .mutation(forwardTo((services) => services.domainKeys.renew)),
 
-  retire: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing', weakens: true })
+  retire: mutationProcedure({
+    access: 'certificates',
+    scope: 'gateway',
+    discloses: 'nothing',
+    weakensSecurity: true,
+  })
     .input(z.strictObject({ domain, reason }))
     .mutation(forwardTo((services) => services.domainKeys.retire)),
 });

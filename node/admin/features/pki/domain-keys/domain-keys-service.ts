@@ -20,7 +20,7 @@ export interface SharedKey {
   readonly endsAtMs: number | null;
 }
 
-export interface SharedKeys {
+export interface DomainKeyList {
   /** The OpenPGP key that certifies users' keys; null if none has been needed yet. */
   readonly company: SharedKey | null;
   readonly domains: readonly {
@@ -34,12 +34,12 @@ export interface SharedKeys {
 
 export type DomainKeysService = ReturnType<typeof domainKeysService>;
 
-export function domainKeysService(deps: ServiceDeps & { readonly authority: CertificateAuthority }) {
+export function domainKeysService(deps: ServiceDeps & { readonly ca: CertificateAuthority }) {
   const { models } = deps;
   return {
-    async list(): Promise<SharedKeys> {
+    async list(): Promise<DomainKeyList> {
       const companyKey = models.ownKeys.companyKey();
-      const domains: SharedKeys['domains'][number][] = [];
+      const domains: DomainKeyList['domains'][number][] = [];
       for (const { domain } of [...models.users.domains()]) {
         const keys = listCurrentKeys(models, domain);
         const assignedKeys = await listAssignedKeys(deps, domain);
@@ -72,7 +72,7 @@ export function domainKeysService(deps: ServiceDeps & { readonly authority: Cert
       if (models.domainPublications.getState(parseDomainInput(domain))?.keys.length)
         throw new AdminRefusal('not-allowed', 'discovery.withdrawFirst');
       const stream = userStream(domainKeysAddress(parseDomainInput(domain)));
-      await perform(deps, userDecider, stream, { type: 'RemovePerson' }, actor);
+      await perform(deps, userDecider, stream, { type: 'RemoveUser' }, actor);
     },
   };
 }

@@ -1,8 +1,8 @@
 /** Procedures for private keys in HSMs. */
 import { z } from 'zod';
 import { HSM_OPENPGP_ALGORITHMS } from '#domain/pki/keys/key-storage-policy.ts';
-import { readAuthorities } from '#node/admin/features/pki/authorities/authorities-router.ts';
-import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { readCas } from '#node/admin/features/pki/authorities/authorities-router.ts';
+import { forwardTo, mutationProcedure, queryProcedure, reason, router } from '#node/admin/server/api/trpc.ts';
 
 const storagePolicySchema = z.strictObject({
   authorities: z.boolean(),
@@ -15,7 +15,7 @@ const storagePolicySchema = z.strictObject({
 
 const keyIds = z.array(z.string().max(128)).min(1).max(100);
 const force = z.boolean().default(false);
-const irreversibleChange = change({
+const irreversibleChange = mutationProcedure({
   access: 'authorities',
   scope: 'gateway',
   discloses: 'nothing',
@@ -23,11 +23,16 @@ const irreversibleChange = change({
 });
 
 export const hsmKeysRouter = router({
-  read: readAuthorities.query(({ ctx }) => ctx.services.hsmKeys.read()),
-  find: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' }).mutation(({ ctx }) =>
-    ctx.services.hsmKeys.find(),
+  read: readCas.query(({ ctx }) => ctx.services.hsmKeys.read()),
+  find: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' }).mutation(
+    ({ ctx }) => ctx.services.hsmKeys.find(),
   ),
-  plan: read({ access: 'authorities', scope: 'gateway', discloses: 'nothing', past: false })
+  plan: queryProcedure({
+    access: 'authorities',
+    scope: 'gateway',
+    discloses: 'nothing',
+    supportsPastView: false,
+  })
     .input(
       z.strictObject({
         step: z.enum(['import', 'erase']),
@@ -42,7 +47,7 @@ export const hsmKeysRouter = router({
   eraseCopies: irreversibleChange
     .input(z.strictObject({ keyIds, force, reason }))
     .mutation(forwardTo((services) => services.hsmKeys.eraseCopies)),
-  choose: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+  choose: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(storagePolicySchema)
-    .mutation(forwardTo((services) => services.hsmKeys.choose)),
+    .mutation(forwardTo((services) => services.hsmKeys.setStoragePolicy)),
 });

@@ -26,7 +26,7 @@ import { resolveProfile } from '#node/pki/ca/effective-profile.ts';
 import { readKeyStoragePolicy } from '#node/pki/ca/generate-key.ts';
 import { createHsmConsoleClient } from '#node/pki/hsm/client.ts';
 import { DECRYPTION_USES, SIGNING_USES } from '#node/pki/hsm/key-types.ts';
-import type { HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';
+import type { HsmCapability, HsmStatus } from '#node/pki/hsm/port.ts';
 import type { HsmKeyUsage, KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import { createHandleReconciler, type HandleCheckResult } from './find-handles.ts';
@@ -66,13 +66,13 @@ export interface HsmKeysOverview {
 }
 
 /** The mechanisms for the primary key and the subkey. Without X25519, the subkey of a Curve25519 key is RSA. */
-function listOpenPgpMechanisms(algorithm: HsmOpenPgpAlgorithm | undefined): HsmUse[] {
+function listOpenPgpMechanisms(algorithm: HsmOpenPgpAlgorithm | undefined): HsmCapability[] {
   if (algorithm === 'curve25519') return ['ed25519-sign', 'rsa-decrypt'];
   return algorithm?.startsWith('rsa') ? ['rsa-sign', 'rsa-decrypt'] : ['ecdsa-sign', 'ecdh'];
 }
 
 export interface AlgorithmsInUse {
-  readonly authorities: readonly KeyAlgorithm['type'][];
+  readonly cas: readonly KeyAlgorithm['type'][];
   readonly users: readonly KeyAlgorithm['type'][];
 }
 
@@ -80,10 +80,10 @@ export interface AlgorithmsInUse {
 export function describeMissingCapability(
   missingMechanisms: HsmStatus['lacks'],
   storageChoice: KeyStoragePolicy,
-  { authorities, users }: AlgorithmsInUse,
+  { cas, users }: AlgorithmsInUse,
 ): RefusalText | null {
   const requirements = [
-    { kind: 'authorities', uses: authorities.map((type) => SIGNING_USES[type]), advice: 'hsm.keepInLog' },
+    { kind: 'authorities', uses: cas.map((type) => SIGNING_USES[type]), advice: 'hsm.keepInLog' },
     { kind: 'signing', uses: users.map((type) => SIGNING_USES[type]), advice: 'hsm.changeKeyType' },
     { kind: 'decryption', uses: users.map((type) => DECRYPTION_USES[type]), advice: 'hsm.changeKeyType' },
     { kind: 'dkim', uses: [SIGNING_USES.rsa], advice: 'hsm.keepInLog' },
@@ -112,7 +112,7 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
   return {
     async read(): Promise<HsmKeysOverview> {
       const names = new Map((await listKeyHoldingGateways(deps)).map(({ node, name }) => [node, name]));
-      const usage = deps.past ? null : await keys.hsmKeyUsage({}).catch(() => null);
+      const usage = deps.pastView ? null : await keys.hsmKeyUsage({}).catch(() => null);
       const requests = usage?.asked.map((request) => ({
         ...request,
         gateway: names.get(request.gateway) ?? request.gateway,
@@ -148,7 +148,7 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
       return eraseCopies(deps, keyIds, { force, gateways: await listKeyHoldingGateways(deps) }, actor);
     },
     /** Existing keys are not moved. If `openpgp` is omitted, that choice is unchanged. */
-    async choose(
+    async setStoragePolicy(
       request: Omit<KeyStoragePolicy, 'openpgp'> & { openpgp?: HsmOpenPgpAlgorithm | null | undefined },
       actor: Actor,
     ) {
@@ -198,7 +198,7 @@ async function findMissingCapability(
   for (const domain of domains.length > 0 ? domains : [ALL_DOMAINS])
     users.push((await resolveProfile(deps, ca, domain, { certificatesPerPerson: 'two' })).algorithm.type);
   return describeMissingCapability(status.lacks, storageChoice, {
-    authorities: [ca.issuingKey.type, ca.serversKey.type],
+    cas: [ca.issuingKey.type, ca.serversKey.type],
     users,
   });
 }

@@ -44,7 +44,7 @@ export interface HsmImportRow {
   readonly isExempt?: true;
 }
 
-type Models = Pick<ServiceDeps['models'], 'ownKeys' | 'authorities'>;
+type Models = Pick<ServiceDeps['models'], 'ownKeys' | 'cas'>;
 
 const GROUPS: readonly string[] = [...HSM_KEY_KINDS, 'imported', 'all'];
 
@@ -97,11 +97,9 @@ export const isSuperseded = ({ facts, status }: OwnKey): boolean =>
 const isRoot = ({ owner }: KeyDetails): boolean => owner.kind === 'authority' && owner.id === ROOT_CA_ID;
 
 /** Taking the root key offline deletes its data key, which also sealed the keys of the roots that it replaced. */
-const isOffline = ({ authorities }: Models, key: KeyDetails): boolean =>
+const isOffline = ({ cas }: Models, key: KeyDetails): boolean =>
   isRoot(key) &&
-  [...authorities.authorities()].some(
-    ({ facts, keyIsAway }) => facts.authorityId === ROOT_CA_ID && keyIsAway,
-  );
+  [...cas.listActive()].some(({ facts, isKeyOffline }) => facts.authorityId === ROOT_CA_ID && isKeyOffline);
 
 /** The selected keys that are not in an HSM yet. The root key is moved only if it is named. */
 export async function planImport(

@@ -66,8 +66,8 @@ export function openJournal(
   bytes: Uint8Array,
   header: z.infer<typeof headerSchema>,
 ): ImportJournal {
-  const file = createHash('sha256').update(bytes).digest('hex');
-  const path = join(folder, `${file}.jsonl`);
+  const fileHash = createHash('sha256').update(bytes).digest('hex');
+  const path = join(folder, `${fileHash}.jsonl`);
   const previous = readJournal(path);
   const hasSameOptions = (previous?.header.options ?? '') === (header.options ?? '');
   const files = new Map(hasSameOptions ? previous?.files.map(({ at, entries }) => [at, entries]) : []);
@@ -81,7 +81,7 @@ export function openJournal(
   for (const staleName of listJournals(folder).slice(JOURNALS_MAX))
     rmSync(join(folder, staleName), { force: true });
   return {
-    file,
+    file: fileHash,
     getCompletedEntries(index, name) {
       const entries = files.get(index);
       // Retry rejected files, since the password may be correct now. Opening a nested ZIP then shifts the indexes.

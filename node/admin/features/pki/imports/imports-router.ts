@@ -5,10 +5,17 @@ import { z } from 'zod';
 import { KEYS_OR_TRUST, mayChange, requireArea } from '#node/admin/features/pki/certificates/key-access.ts';
 import { AdminRefusal, needsConfirmationError } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
-import { exposure } from '#node/admin/server/api/exposure.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
-import { actorFromContext, change, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorFromContext,
+  mutationProcedure,
+  optionalReason,
+  queryProcedure,
+  router,
+  singleLineString,
+} from '#node/admin/server/api/trpc.ts';
 import { IMPORT_CONTENTS, type ImportContent } from './imports-types.ts';
 
 const id = z.uuid();
@@ -31,7 +38,7 @@ function requireAccess(ctx: AdminContext, content: ImportContent): void {
       message: `this import also needs the permission for ${requiredProcedure}`,
     });
   const { session } = caller;
-  if (content === 'pdf-passwords' && session?.confirmsDangerous && !session.isRecent)
+  if (content === 'pdf-passwords' && session?.requiresReauthentication && !session.isRecent)
     throw needsConfirmationError();
 }
 
@@ -45,7 +52,7 @@ type StartInput = {
 };
 
 /** Each attempt uploads the file under a new ID, so the approval is for the file's content. */
-const importExposure = exposure<StartInput>('change-keys', {
+const importExposure = defineExposure<StartInput>('change-keys', {
   when: ({ look: isPreview }) => !isPreview,
   approvalScope: ({ id, fileName, content, domainsBase64 }, { imports }, actor) => ({
     fileName,
@@ -59,11 +66,11 @@ const importExposure = exposure<StartInput>('change-keys', {
     // Passwords could be guessed from the digest of their table.
     return { fileName, content, bytes, ...(content !== 'pdf-passwords' && { sha256 }), domains };
   },
-  mustRepeat: true,
+  requiresResubmit: true,
 });
 
 export const importsRouter = router({
-  upload: change({ ...KEYS_OR_TRUST, scope: 'gateway', discloses: 'nothing' })
+  upload: mutationProcedure({ ...KEYS_OR_TRUST, scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ id, offset: z.number().int().min(0), base64: base64Input() }))
     .mutation(({ ctx, input: { base64, ...part } }) =>
       ctx.services.imports.upload(
@@ -72,17 +79,17 @@ export const importsRouter = router({
       ),
     ),
 
-  start: change({
+  start: mutationProcedure({
     ...KEYS_OR_TRUST,
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: importExposure,
-    costly: true,
+    sensitiveAction: importExposure,
+    expensive: true,
   })
     .input(
       z.strictObject({
         id,
-        fileName: line(255),
+        fileName: singleLineString(255),
         content: z.enum(IMPORT_CONTENTS).default('keys'),
         password: z.string().max(1024).default(''),
         zipPassword: z.string().max(1024).default(''),
@@ -102,22 +109,30 @@ export const importsRouter = router({
         throw new AdminRefusal('malformed', 'imports.reasonMissing');
       const domains = Buffer.from(domainsBase64, 'base64');
       const passwords = Buffer.from(passwordsBase64, 'base64');
-      const onlyAuthorities = !mayChange(ctx, 'certificates');
+      const caOnly = !mayChange(ctx, 'certificates');
       return ctx.services.imports.start(
-        { ...request, passwords, domains, onlyAuthorities },
+        { ...request, passwords, domains, caOnly },
         actorFromContext(ctx, reason),
       );
     }),
 
-  state: read({ ...KEYS_OR_TRUST, scope: 'gateway', past: false, discloses: 'nothing' })
+  state: queryProcedure({ ...KEYS_OR_TRUST, scope: 'gateway', supportsPastView: false, discloses: 'nothing' })
     .input(z.strictObject({ id, from: z.number().int().min(0).default(0) }))
     .query(({ ctx, input }) => ctx.services.imports.state(input)),
 
-  unfinished: read({ ...KEYS_OR_TRUST, scope: 'gateway', past: false, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.services.imports.unfinished(),
-  ),
+  unfinished: queryProcedure({
+    ...KEYS_OR_TRUST,
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.imports.unfinished()),
 
-  report: read({ ...KEYS_OR_TRUST, scope: 'gateway', past: false, discloses: dataExport('id') })
+  report: queryProcedure({
+    ...KEYS_OR_TRUST,
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: dataExport('id'),
+  })
     .input(z.strictObject({ id }))
     .query(async ({ ctx, input }) => ({
       fileName: 'import.csv',

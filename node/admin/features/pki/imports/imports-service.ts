@@ -60,7 +60,7 @@ interface Job {
   idleTimer?: NodeJS.Timeout;
 }
 
-interface StartRequest extends Pick<ImportPurpose, 'onlyAuthorities'> {
+interface StartRequest extends Pick<ImportPurpose, 'caOnly'> {
   readonly id: string;
   readonly fileName: string;
   readonly content?: ImportContent;
@@ -106,7 +106,7 @@ export function importsService(deps: ServiceDeps) {
     actor: Actor,
   ): () => Promise<void> {
     const { fileName, content = 'keys', password, zipPassword = '', look: isPreview } = request;
-    const { domains: domainList = new Uint8Array(), onlyAuthorities = false } = request;
+    const { domains: domainList = new Uint8Array(), caOnly = false } = request;
     const findPasswords = parsePasswordTable(request.passwords);
     const domains = parseDomainTable(domainList);
     const listZipPasswords = (name: string, archive: string): string[] =>
@@ -130,7 +130,7 @@ export function importsService(deps: ServiceDeps) {
           const purpose =
             content === 'domain-keys'
               ? { domains: byFile.get(file.name) ?? [] }
-              : { trustsRoots: content === 'trusted-cas', onlyAuthorities };
+              : { trustsRoots: content === 'trusted-cas', caOnly };
           const completed = journal?.getCompletedEntries(job.files, file.name);
           const entries =
             completed ?? (await importWithPasswords(deps, file, passwords, purpose, actor, isPreview));

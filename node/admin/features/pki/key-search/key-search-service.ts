@@ -85,7 +85,7 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
   ): Promise<SourceFindings> {
     const options = { fetch: deps.fetch, address, fingerprint, timeoutMs: currentSearch().waitMs };
     const response = await querySource(source, keys, options).catch(throwRefusal);
-    if (response.kind !== 'answered') return { source: source.name, problem: response.reason, keys: [] };
+    if (response.kind !== 'success') return { source: source.name, problem: response.reason, keys: [] };
     const foundKeys: FoundKey[] = [];
     for (const bytes of splitFiles(response.found).slice(0, KEYS_MAX)) {
       const request = { fileName: source.name, bytes, password: '' };

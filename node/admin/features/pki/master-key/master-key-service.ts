@@ -64,7 +64,7 @@ const wrappingKeyFingerprint = ({ wrappingKey }: GatewayToken): string =>
   keyFingerprint(fromBase64Url(wrappingKey));
 
 export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> }) {
-  const { ledger, keys, past } = deps;
+  const { ledger, keys, pastView } = deps;
 
   return {
     async status(): Promise<MasterKeyStatus> {
@@ -87,8 +87,8 @@ export function masterKeyService(deps: ServiceDeps & { readonly cluster: Pick<Cl
           by: moveEvent?.actor ?? '',
           reason: moveEvent?.reason ?? '',
           // `keys` does not respond without its token, but the rest of the status must still be shown.
-          progress: past ? null : await keys.replacementProgress({}).catch(() => null),
-          problem: past ? '' : await keys.masterKeyProblem({}).catch(() => ''),
+          progress: pastView ? null : await keys.rotationProgress({}).catch(() => null),
+          problem: pastView ? '' : await keys.masterKeyProblem({}).catch(() => ''),
         },
         gateways: gateways.map(({ node, name }) => {
           const reported = findToken(node);

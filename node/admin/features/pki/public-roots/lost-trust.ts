@@ -37,12 +37,12 @@ export function countLostTrust(models: ReadModels, since: number, atMs: number):
 
 /** Checks only one certificate per issuer, and does not check revocation. */
 function countDifference(models: ReadModels, before: PublicRoots, after: PublicRoots, atMs: number): number {
-  const { certificates, authorities } = models;
+  const { certificates, cas } = models;
 
   function losesTrust({ facts }: KnownCertificate): boolean {
     const leaf = readCertificateCached(fromBase64Url(facts.der));
     const chain = [leaf, ...getKnownIssuerChain(models, leaf)];
-    if (chain.some(({ sha256 }) => authorities.findAnchor(sha256)?.status === 'trusted')) return false;
+    if (chain.some(({ sha256 }) => cas.findAnchor(sha256)?.status === 'trusted')) return false;
     const isTrustedIn = (store: PublicRoots): boolean =>
       publicTrustStatus({ certificates, publicRoots: { store } }, chain) === 'trusted';
     return isTrustedIn(before) && !isTrustedIn(after);

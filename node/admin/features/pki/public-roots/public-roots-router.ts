@@ -3,27 +3,37 @@
 import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { ROOT_PURPOSES } from '#domain/pki/certificates/public-roots.ts';
-import { readAuthorities } from '#node/admin/features/pki/authorities/authorities-router.ts';
-import { exposure, weakening } from '#node/admin/server/api/exposure.ts';
+import { readCas } from '#node/admin/features/pki/authorities/authorities-router.ts';
+import { defineExposure, weakeningHooks } from '#node/admin/server/api/exposure.ts';
 import { base64Input } from '#node/admin/server/api/file-input.ts';
-import { change, forwardTo, line, optionalReason, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  forwardTo,
+  mutationProcedure,
+  optionalReason,
+  reason,
+  router,
+  singleLineString,
+} from '#node/admin/server/api/trpc.ts';
 import { LIST_BYTES_MAX } from './root-lists.ts';
 
-const changeRoots = change({
+const changeRoots = mutationProcedure({
   access: 'authorities',
   scope: 'gateway',
   discloses: 'nothing',
-  exposes: exposure<{ dryRun?: boolean; trust?: string }>('change-trust', {
+  sensitiveAction: defineExposure<{ dryRun?: boolean; trust?: string }>('change-trust', {
     when: ({ dryRun, trust }) => !dryRun && trust !== 'distrusted',
   }),
-  weakens: weakening<{ trust?: string }>({ when: ({ trust }) => trust === 'distrusted' }),
+  weakensSecurity: weakeningHooks<{ trust?: string }>({ when: ({ trust }) => trust === 'distrusted' }),
 });
 
-const url = line(500).regex(/^https:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/, FIELD_MESSAGES.httpsUrlWithoutPassword);
+const url = singleLineString(500).regex(
+  /^https:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/,
+  FIELD_MESSAGES.httpsUrlWithoutPassword,
+);
 
 /** Defaults to `smime`. */
 const purpose = z.enum(ROOT_PURPOSES).optional();
-const readStore = readAuthorities.input(z.strictObject({ purpose }).default({}));
+const readStore = readCas.input(z.strictObject({ purpose }).default({}));
 
 export const publicRootsRouter = router({
   list: readStore.query(({ ctx, input }) => ctx.services.publicRoots.list(input.purpose)),
@@ -48,7 +58,7 @@ export const publicRootsRouter = router({
           purpose,
           file: z
             .strictObject({
-              name: line(255).min(1),
+              name: singleLineString(255).min(1),
               base64: base64Input(LIST_BYTES_MAX),
               modifiedAtMs: z.number().nonnegative().optional(),
             })
@@ -56,7 +66,7 @@ export const publicRootsRouter = router({
           dryRun: z.boolean().default(false),
           force: z.boolean().default(false),
           /** The digest from a dry run, to apply exactly the list that was previewed. */
-          expected: line(64).optional(),
+          expected: singleLineString(64).optional(),
           reason: optionalReason,
         })
         .refine((input) => input.dryRun || input.reason !== '', {
@@ -69,7 +79,7 @@ export const publicRootsRouter = router({
   decide: changeRoots
     .input(
       z.strictObject({
-        id: line(100).min(4),
+        id: singleLineString(100).min(4),
         trust: z.enum(['trusted', 'distrusted']),
         /** Leaves the same CA in the other list unchanged. */
         only: z.boolean().optional(),

@@ -26,7 +26,7 @@ import {
   perform,
   type ServiceDeps,
   throwRefusal,
-  type Undated,
+  type WithOptionalTime,
 } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
@@ -137,7 +137,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
 
   async function execute(
     purpose: RootPurpose,
-    command: Undated<PublicRootsCommand>,
+    command: WithOptionalTime<PublicRootsCommand>,
     actor: Actor,
   ): Promise<void> {
     const needsList = command.type !== 'ConfigurePublicRoots';
@@ -250,7 +250,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
       const roots = await findAffectedRoots(request);
       const smimeKey = roots.find(({ purpose }) => purpose === 'smime')?.publicKeySha256;
       const imported = models.certificates
-        .authorities()
+        .listCas()
         .filter(({ facts }) => facts.publicKeySha256 === smimeKey);
       if (trust === 'trusted') {
         const blocked = imported.find(
@@ -271,10 +271,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
         );
       // The same CA must not stay trusted as a private one.
       for (const certificate of imported) {
-        if (
-          trust === 'distrusted' &&
-          models.authorities.findAnchor(certificate.facts.sha256)?.status === 'trusted'
-        )
+        if (trust === 'distrusted' && models.cas.findAnchor(certificate.facts.sha256)?.status === 'trusted')
           await trustCertificate(deps, certificate, trust, {
             ...actor,
             ...metaForStep(actor, certificate.facts.sha256),

@@ -2,27 +2,34 @@
 
 import { z } from 'zod';
 import { base64Input, SMALL_FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
-import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  forwardTo,
+  mutationProcedure,
+  queryProcedure,
+  reason,
+  router,
+  singleLineString,
+} from '#node/admin/server/api/trpc.ts';
 
-const url = line(500).min(1);
+const url = singleLineString(500).min(1);
 
 export const timeStampsRouter = router({
-  servers: read({
+  servers: queryProcedure({
     access: 'trust',
     roles: ['ca-operator', 'policy-operator'],
-    alsoIn: ['rules'],
+    additionalAreas: ['rules'],
     scope: 'gateway',
-    past: true,
+    supportsPastView: true,
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.timeStamps.servers()),
 
-  set: change({ access: 'trust', scope: 'gateway', discloses: 'nothing' })
+  set: mutationProcedure({ access: 'trust', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({
         url,
-        user: line(200).min(1).nullable().optional(),
+        user: singleLineString(200).min(1).nullable().optional(),
         password: z.string().min(1).max(500).optional(),
-        policy: line(200).min(1).nullable().optional(),
+        policy: singleLineString(200).min(1).nullable().optional(),
         trusted: z
           .strictObject({ base64: base64Input(SMALL_FILE_BYTES_MAX) })
           .nullable()
@@ -32,17 +39,17 @@ export const timeStampsRouter = router({
     )
     .mutation(forwardTo((services) => services.timeStamps.set)),
 
-  remove: change({ access: 'trust', scope: 'gateway', discloses: 'nothing' })
+  remove: mutationProcedure({ access: 'trust', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ url, reason }))
     .mutation(forwardTo((services) => services.timeStamps.remove)),
 
-  try: read({
+  try: queryProcedure({
     access: 'trust',
     roles: ['ca-operator', 'policy-operator'],
     scope: 'gateway',
-    past: false,
+    supportsPastView: false,
     discloses: 'nothing',
-    costly: true,
+    expensive: true,
   })
     .input(z.strictObject({ url }))
     .mutation(({ ctx, input }) => ctx.services.timeStamps.testServer(input)),

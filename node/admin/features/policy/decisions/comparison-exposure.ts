@@ -1,7 +1,7 @@
 /** Testing a draft on past messages shows which of them match it, so a new condition on subjects or content can reveal their text. */
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
-import { exposure } from '#node/admin/server/api/exposure.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
 
 type Request = { readonly organisation?: string | undefined };
 
@@ -31,7 +31,7 @@ async function findNewConditions({ organisation }: Request, { policy }: AdminSer
   return collectTextTests(draft?.book).filter((test) => !publishedTests.has(test));
 }
 
-export const comparisonExposure = exposure<Request>('view-subject', {
+export const comparisonExposure = defineExposure<Request>('view-subject', {
   when: async (request, services) => (await findNewConditions(request, services)).length > 0,
   approvalScope: async (request, services) => ({
     ...request,

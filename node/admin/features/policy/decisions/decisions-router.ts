@@ -1,7 +1,7 @@
 /** Procedures for past decisions: replaying one, counting them by rule, and testing the draft rules against recent ones. */
 
 import { z } from 'zod';
-import { actorFromContext, organisationName, read, router } from '#node/admin/server/api/trpc.ts';
+import { actorFromContext, organisationName, queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { RETENTION_DAYS_MAX } from '#node/platform/config/retention.ts';
 import { comparisonExposure } from './comparison-exposure.ts';
 
@@ -11,28 +11,33 @@ const DEFAULT_DAYS = 90;
 
 export const decisionsRouter = router({
   /** A mutation, because the access is recorded. */
-  replay: read({
+  replay: queryProcedure({
     access: 'rules',
     scope: 'gateway',
-    past: false,
+    supportsPastView: false,
     discloses: 'nothing',
-    exposes: 'view-subject',
+    sensitiveAction: 'view-subject',
   })
     .input(z.strictObject({ spoolId: z.string().min(1).max(ID_CHARS_MAX) }))
     .mutation(({ ctx, input }) => ctx.services.decisions.replay(input, actorFromContext(ctx, ''))),
 
   /** How many messages each published rule decided in the last seven days, on all gateways. */
-  hits: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
+  hits: queryProcedure({
+    access: 'rules',
+    scope: 'organisation',
+    supportsPastView: false,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ organisation: organisationName.optional() }))
     .query(({ ctx, input }) => ctx.services.decisions.hits(input)),
 
-  compare: read({
+  compare: queryProcedure({
     access: 'rules',
     scope: 'organisation',
-    past: false,
+    supportsPastView: false,
     discloses: 'nothing',
-    exposes: comparisonExposure,
-    costly: true,
+    sensitiveAction: comparisonExposure,
+    expensive: true,
   })
     .input(
       z.strictObject({

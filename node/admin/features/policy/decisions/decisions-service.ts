@@ -10,7 +10,7 @@ import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { isErasedPlaceholder } from '#domain/users/erasure/scrub-record.ts';
 import type { ClusterTraces, QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { offsetDuplicateHits, type RuleHitCount } from '#node/admin/features/mail/messages/rule-hits.ts';
-import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+import type { MessageTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import { DECISION_TIMES_MAX, ROWS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
 import type { AccessRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import { normaliseValue } from '#node/admin/features/mail/messages/trace-terms.ts';
@@ -308,7 +308,7 @@ interface FoundRecord {
 }
 
 async function findRecords(
-  { spoolId, atMs, decision }: MailTrace,
+  { spoolId, atMs, decision }: MessageTrace,
   queryGateways: QueryGateways,
 ): Promise<{ records: FoundRecord[]; silent: string[] }> {
   // A quarantined message is decided again on release.

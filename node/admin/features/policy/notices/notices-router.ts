@@ -4,10 +4,17 @@ import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { NOTICE_KINDS, noticeTemplateSchema } from '#domain/partners/notices/notice-template.ts';
 import { templateSchema } from '#domain/partners/pdf/template-record.ts';
-import { exposure } from '#node/admin/server/api/exposure.ts';
-import { change, forwardTo, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
+import {
+  forwardTo,
+  mutationProcedure,
+  optionalReason,
+  queryProcedure,
+  router,
+  singleLineString,
+} from '#node/admin/server/api/trpc.ts';
 
-const domain = line(253).min(1);
+const domain = singleLineString(253).min(1);
 const sampleSchema = z.strictObject({
   domain,
   template: noticeTemplateSchema,
@@ -17,33 +24,36 @@ const sampleSchema = z.strictObject({
 });
 
 export const noticesRouter = router({
-  templates: read({ access: 'rules', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.notices.templates(),
-  ),
+  templates: queryProcedure({
+    access: 'rules',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.notices.templates()),
 
-  preview: read({ access: 'rules', scope: 'gateway', past: true, discloses: 'nothing' })
+  preview: queryProcedure({ access: 'rules', scope: 'gateway', supportsPastView: true, discloses: 'nothing' })
     .input(sampleSchema)
     .mutation(({ ctx, input }) => ctx.services.notices.preview(input)),
 
-  sendTest: change({ access: 'rules', scope: 'gateway', discloses: 'nothing', costly: true })
-    .input(sampleSchema.extend({ to: line(320).min(3), reason: optionalReason }))
+  sendTest: mutationProcedure({ access: 'rules', scope: 'gateway', discloses: 'nothing', expensive: true })
+    .input(sampleSchema.extend({ to: singleLineString(320).min(3), reason: optionalReason }))
     .mutation(forwardTo((services) => services.notices.sendTest)),
 
-  setTemplate: change({
+  setTemplate: mutationProcedure({
     access: 'rules',
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: exposure<{ domain: string }>('change-password-delivery', {
+    sensitiveAction: defineExposure<{ domain: string }>('change-password-delivery', {
       before: async ({ domain }, { notices }) => ({
         template: (await notices.templates()).templates.find((entry) => entry.domain === domain)?.template,
       }),
-      harmless: [],
+      exemptPaths: [],
     }),
   })
     .input(z.strictObject({ domain, template: noticeTemplateSchema, reason: optionalReason }))
     .mutation(forwardTo((services) => services.notices.setTemplate)),
 
-  removeTemplate: change({ access: 'rules', scope: 'gateway', discloses: 'nothing' })
+  removeTemplate: mutationProcedure({ access: 'rules', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ domain, reason: optionalReason }))
     .mutation(forwardTo((services) => services.notices.removeTemplate)),
 });

@@ -129,10 +129,10 @@ export function noticesService(deps: ServiceDeps) {
           texts: texts && { ...texts, [kind]: { text: texts[kind]?.text ?? '', subject: '' } },
         },
       });
-      const finish = createSystemMailSigner(models, { ...ports, scratch: layout.scratch });
+      const signSystemMail = createSystemMailSigner(models, { ...ports, scratch: layout.scratch });
       const copy = await buildSystemMailCopy(
         { ...mail, zone: users.findDomain(to) ? 'inside' : 'outside' },
-        { ...ports, finish },
+        { ...ports, signSystemMail },
       );
       const queue = createQueueWriter(layout);
       await queue.write([copy]).finally(() => queue.close());

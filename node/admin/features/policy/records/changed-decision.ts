@@ -153,8 +153,8 @@ function isInternalAddress(
   if (facts) return facts.isOurs;
   const internal = [mail.author, recipient.isOurs ? recipient.address : null];
   return internal.some(
-    (internalAddress) => internalAddress !== null && domainOf(internalAddress) === domainOf(address),
+    (internalAddress) => internalAddress !== null && getDomain(internalAddress) === getDomain(address),
   );
 }
 
-const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
+const getDomain = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();

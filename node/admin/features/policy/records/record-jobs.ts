@@ -29,7 +29,7 @@ export interface RecordJobs {
   find(request: { readonly spoolId: string; readonly aroundMs: readonly number[] }): readonly string[];
   replay(request: ReplayRequest): readonly ReplayedDecision[];
   /** Tests a draft rule set against the newest records. */
-  try(request: DraftTestRequest): DraftTestResult;
+  testDraft(request: DraftTestRequest): DraftTestResult;
   erase(request: { readonly file: RecordFile; readonly erased: readonly ErasedAddress[] }): null;
 }
 
@@ -64,7 +64,7 @@ export function recordJobs(layout: ReadLayout): Handlers<RecordJobs> {
       withKeys((readLines) => findRecords(listRecordFiles(layout.decisions), request, readLines)),
     replay: ({ decisions, ruleSets }) =>
       decisions.flatMap(({ record, traced }) => replayDecision(parseDecision(record), ruleSets, traced)),
-    try: (request) =>
+    testDraft: (request) =>
       withKeys((readLines) => testDraft(listRecordFiles(layout.decisions), request, readLines)),
     erase: ({ file, erased }) =>
       withKeys(async (readLines) => {

@@ -72,7 +72,7 @@ export function createLocalRecords(
         excludedOrganisations: otherOrganisations,
         organisation,
       };
-      return reader.run('try', { ...ruleSets, mailsMax, sinceMs });
+      return reader.run('testDraft', { ...ruleSets, mailsMax, sinceMs });
     },
   };
 }

@@ -81,7 +81,7 @@ export function replayDecision(
       ...describePlan(replayedPlan!),
       differences: findDifferences(original, replayedPlan!, trace),
       asked: listEvaluatedRules(
-        ruleSet.book,
+        ruleSet.source,
         { ...view, mail: effectiveFacts(view.mail, replayedPlan!) },
         recipient,
         rule,

@@ -13,7 +13,7 @@ import { requiredDirectoryLookups } from '#domain/policy/planning/directory-look
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { requiredSearches } from '#domain/policy/planning/required-content.ts';
 import { requiredKeys } from '#domain/policy/planning/required-keys.ts';
-import { NotRecorded } from '#domain/policy/recorded-facts.ts';
+import { NotRecordedError } from '#domain/policy/recorded-facts.ts';
 import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { needsDecryptedTypes, needsDetectedTypes } from '#domain/policy/rules/detected-types.ts';
 import { isEnabled } from '#domain/policy/rules/rule.ts';
@@ -117,7 +117,7 @@ export function createDraftEvaluator({
       unknown.delete(key);
       const recipientView = singleRecipientView(view, recipient);
       try {
-        if (record.words < draftVocabularyVersion) throw new NotRecorded('*');
+        if (record.words < draftVocabularyVersion) throw new NotRecordedError('*');
         const before = decidePlan(current, applyCommands(current, recipientView));
         const view = applyCommands(preparedDraft, recipientView);
         const forwardTargets = referencedAddresses(preparedDraft.compiled, view.mail, recipient, view.past, [
@@ -126,7 +126,7 @@ export function createDraftEvaluator({
         const unrecorded = forwardTargets.find(
           (address) => !recipientView.others?.some((other) => other.address === address),
         );
-        if (unrecorded !== undefined) throw new NotRecorded(unrecorded);
+        if (unrecorded !== undefined) throw new NotRecordedError(unrecorded);
         const after = decidePlan(preparedDraft, view);
         const change = compareDecisions(before, after, view.mail, recipient, recipientView.others);
         if (!change) continue;
@@ -135,7 +135,7 @@ export function createDraftEvaluator({
           requiredKeys(preparedDraft.compiled, view.mail, recipient, view.past).length > 0;
         changed.set(key, { ...recipientRef, change: internChange(change), looksForKey });
       } catch (error) {
-        if (!(error instanceof NotRecorded)) throw error;
+        if (!(error instanceof NotRecordedError)) throw error;
         unknown.set(key, { ...recipientRef, asked: error.factName });
       }
     }
@@ -172,13 +172,13 @@ function decidePlan({ compiled }: PreparedRuleSet, view: DecisionView): Recipien
   const [plan] = decide(() => compiled, view);
   const [recipient] = view.recipients;
   if (plan!.inDoubt && requiredDirectoryLookups(compiled, view.mail, recipient!, view.past).length > 0)
-    throw new NotRecorded('*people');
+    throw new NotRecordedError('*people');
   if (requiredSearches(compiled, view.mail, recipient!, view.past).length > 0)
-    throw new NotRecorded('*content');
-  if (needsDecryptedTypes(compiled.book, view.mail, recipient!)) throw new NotRecorded('*content');
-  if (!view.mail.detectedFiles && needsDetectedTypes(compiled.book, view.mail, recipient!))
-    throw new NotRecorded('*content');
-  if (plan!.reasons.some((step) => isTlsCause(step, 'notLookedUp'))) throw new NotRecorded('*tls');
+    throw new NotRecordedError('*content');
+  if (needsDecryptedTypes(compiled.source, view.mail, recipient!)) throw new NotRecordedError('*content');
+  if (!view.mail.detectedFiles && needsDetectedTypes(compiled.source, view.mail, recipient!))
+    throw new NotRecordedError('*content');
+  if (plan!.reasons.some((step) => isTlsCause(step, 'notLookedUp'))) throw new NotRecordedError('*tls');
   return plan!;
 }
 

@@ -6,7 +6,7 @@ import type { Action } from '#domain/policy/actions.ts';
 import { findWeakenedRules } from '#domain/policy/analysis/weakened-rules.ts';
 import { excludes } from '#domain/policy/conditions/rule-overlap.ts';
 import { isEnforced, type Rule } from '#domain/policy/rules/rule.ts';
-import { actionsNamed } from '#domain/policy/rules/rule-actions.ts';
+import { findActions } from '#domain/policy/rules/rule-actions.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { lacksConversationRule } from '#domain/policy/templates/conversation-rule.ts';
 import { CHANGE_CHARS_MAX, formatMarkedField } from '#node/admin/server/api/change-text.ts';
@@ -66,12 +66,12 @@ const formatCondition = ({ when }: Rule): string => toInlineYaml(when).slice(1, 
 
 /** Where the rule sends messages or alerts, other than to the recipient. */
 const listDestinations = ({ passes }: Rule): string[] => [
-  ...actionsNamed(passes, 'forward').flatMap(({ to }) =>
+  ...findActions(passes, 'forward').flatMap(({ to }) =>
     to.map((address) => `${address} (forwarded messages)`),
   ),
   ...passes.flatMap(({ deliverTo }) => (deliverTo === undefined ? [] : [`${deliverTo} (copies)`])),
-  ...actionsNamed(passes, 'route').map(({ via }) => `the server of the route '${via}'`),
-  ...actionsNamed(passes, 'alert').flatMap(({ to }) => to.map((address) => `${address} (alerts)`)),
+  ...findActions(passes, 'route').map(({ via }) => `the server of the route '${via}'`),
+  ...findActions(passes, 'alert').flatMap(({ to }) => to.map((address) => `${address} (alerts)`)),
 ];
 
 /** An unchanged rule also gets more mail if a list changes, or if an earlier rule no longer takes that mail. */

@@ -79,7 +79,7 @@ async function buildOuterHeader(
   const encrypt = contentEncryption(copy.protection.encrypt);
   if (copy.verify || encrypt === 'pdf' || encrypt === 'webmail') return null;
   const { octets, entity } = mail;
-  const version: MessageVersion = { octets, entity, verdict: NO_PROTECTION, opened: false };
+  const version: MessageVersion = { octets, entity, verdict: NO_PROTECTION, isUnwrapped: false };
   const group = {
     index: 0,
     pass: 0,
@@ -87,12 +87,12 @@ async function buildOuterHeader(
     version,
     recipients: [{ address: copy.deliverTo }],
     encryptTo: [recipient],
-    plannedFor: [recipient],
+    originalRecipients: [recipient],
   };
-  const planned: PlannedMail = { ...mail, versions: new Map([[recipient, version]]), plans: [] };
+  const plannedMessage: PlannedMail = { ...mail, versions: new Map([[recipient, version]]), plans: [] };
   const commands = new Set(Object.values(effectiveCommands(ruleSet.commands)).flat());
   const settings = { commands, autocrypt: null, detachKeys: false, language: 'en', files: [] } as const;
-  const rewritten = await rewriteVersion(group, planned, settings, {
+  const rewritten = await rewriteVersion(group, plannedMessage, settings, {
     callMain,
     keys: { mac: rejectStatusMac },
   });

@@ -9,7 +9,7 @@ import { joinOctets, type Octets, toOctets } from '#domain/formats/mime/octets.t
 import type { SessionInfo, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { Message } from '#domain/kernel/text/message.ts';
 import { getHeaderAddresses } from '#domain/mail/author-claim.ts';
-import type { ClassifiedMail, ReceivedMail } from '#domain/mail/stages.ts';
+import type { ClassifiedMail, ReceivedMessage } from '#domain/mail/stages.ts';
 import { type EvaluatedRule, explainRules } from '#domain/policy/analysis/explain.ts';
 import { getDirection } from '#domain/policy/facts.ts';
 import type { CheckResults } from '#domain/policy/mail-authentication.ts';
@@ -105,14 +105,14 @@ export async function dryRunMessage(
   if (parsed.kind === 'failed')
     return { kind: 'quarantined', reason: `${parsed.name}: ${parsed.detail}`, recipients: input.recipients };
   const classification = await classify(
-    parsed.mail,
+    parsed.value,
     dryRunRuleSets(candidate, callMain),
     (addresses) => callMain('lookUpUsers', { addresses }),
     // The attachments of a described message have no content.
     'bytes' in mail ? (request) => callMain('readDocuments', request) : undefined,
   );
-  const results = mail.zone === 'outside' ? readClaimedResults(parsed.mail.entity.header, hostname) : null;
-  const getRuleSet = (recipient: string): CompiledRuleSet => classification.getPolicy(recipient).book;
+  const results = mail.zone === 'outside' ? readClaimedResults(parsed.value.entity.header, hostname) : null;
+  const getRuleSet = (recipient: string): CompiledRuleSet => classification.getPolicy(recipient).ruleSet;
   const authenticated = results ? withAuthentication(classification.mail, results) : classification.mail;
   const classified = {
     ...classification,
@@ -125,7 +125,7 @@ export async function dryRunMessage(
   const deps = { mail: classified.mail, facts: classified.facts, callMain };
   const withTls = await withTlsFacts(classified.mail, classified, { callMain });
   const recipients = planMessage(withTls, getRuleSet).map(async (plan) => {
-    const { book: ruleSet } = getRuleSet(plan.recipient);
+    const { source: ruleSet } = getRuleSet(plan.recipient);
     const recipient = recipientFacts.get(plan.recipient);
     if (!recipient) throw new Error('no facts for a recipient');
     const direction = getDirection(facts.zone, recipient.isOurs);
@@ -201,7 +201,7 @@ function toSpooledMail(
   { zone, listener, tls, device }: DryRunMail | DryRunFile,
   hostname: string,
   receivedAtMs: number,
-): ReceivedMail {
+): ReceivedMessage {
   const spoolId = 'dry-run';
   const session: SessionInfo = {
     sessionId: spoolId,
@@ -241,25 +241,25 @@ export interface CandidateRuleSet {
   /** The organisation that owns it; null for the shared rule set. */
   readonly owner: string | null;
   /** The rule set to test. */
-  readonly book: RuleSet;
+  readonly ruleSet: RuleSet;
   /** The operator may learn nothing about organisations other than the owner. */
   readonly isRestricted?: boolean;
 }
 
 /** The rule sets of a dry run: the published ones, with the candidate substituted for its owner's. */
 function dryRunRuleSets(
-  { owner, book: ruleSet, isRestricted }: CandidateRuleSet,
+  { owner, ruleSet, isRestricted }: CandidateRuleSet,
   callMain: CallMain,
-): RequestFacts<{ readonly book: CompiledRuleSet }> {
-  const compiled = { book: compileRuleSet(ruleSet) };
+): RequestFacts<{ readonly ruleSet: CompiledRuleSet }> {
+  const compiled = { ruleSet: compileRuleSet(ruleSet) };
   return async (query) => {
     const restriction = isRestricted && owner !== null && { restrictedTo: owner };
     const facts = await callMain('facts', { ...query, ...restriction, cachedRuleSets: [] });
-    const resolvePolicy = ({ organisation, position }: RuleSetRef): { readonly book: CompiledRuleSet } => {
+    const resolvePolicy = ({ organisation, position }: RuleSetRef): { readonly ruleSet: CompiledRuleSet } => {
       const published = facts.newRuleSets.find((entry) => entry.position === position);
       if (!published) throw new Error('facts without their rule set');
       const isCandidate = owner === null ? published.owner === null : organisation === owner;
-      return isCandidate ? compiled : { book: compileRuleSet(published.ruleSet) };
+      return isCandidate ? compiled : { ruleSet: compileRuleSet(published.ruleSet) };
     };
     const policyByRecipient = new Map(
       facts.recipients.map((recipientFacts) => [

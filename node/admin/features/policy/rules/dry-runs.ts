@@ -23,10 +23,10 @@ import { type CorrespondenceCheck, restrictFacts } from './restricted-facts.ts';
 const MEMORY_MB = 256; // Enough for the facts of a 100 MB message; its bytes do not count.
 const TIMEOUT_MS = 20_000 + MESSAGE_MS_MAX; // Longer than any message and its documents take; an operator is waiting.
 
-export type DryRuns = ReturnType<typeof createDryRuns>;
+export type DryRuns = ReturnType<typeof createDryRunner>;
 
 /** `onLookup` supplies facts, and must not create or record anything. */
-export function createDryRuns(onLookup: CallMain, hostname: string, nowMs: () => number) {
+export function createDryRunner(onLookup: CallMain, hostname: string, nowMs: () => number) {
   const documents = lazyDocumentProcesses();
   const pool = createWorkerPool<DryRunRequest, DryRunResult, MainPort>({
     entry: new URL('./dry-run-worker.ts', import.meta.url),
@@ -41,7 +41,7 @@ export function createDryRuns(onLookup: CallMain, hostname: string, nowMs: () =>
     /** Rejects with `AdminRefusal` if the message cannot be tested. */
     async run(mail: DryRunMail | DryRunFile, candidate: CandidateRuleSet) {
       const result = await pool.run({ mail, candidate, hostname, atMs: nowMs() }, 'dedicated');
-      if (result.kind === 'later') throw new AdminRefusal('unavailable', quotedText(result.reason));
+      if (result.kind === 'deferred') throw new AdminRefusal('unavailable', quotedText(result.reason));
       if (result.kind === 'crashed')
         throw new AdminRefusal('malformed', 'policy.processingFails', { detail: result.reason });
       if (result.report.kind === 'refused') {
@@ -92,7 +92,7 @@ export function createDryRunLookups(
     provision: async () => {},
     pdfPassword: unsupported('makes no PDF'),
     recall: async () => 'message', // A dry run recalls nothing.
-    recalledWhileWaiting: async () => [],
+    findRecalledRecipients: async () => [],
     mailbox: unsupported('fills no mailbox'),
     search: offlineKeySearch(models),
     importFoundKeys: async () => {},

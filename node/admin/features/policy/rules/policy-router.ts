@@ -22,14 +22,14 @@ import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
   organisationName,
-  read,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { UnprocessableError } from '#node/admin/server/api/unprocessable-error.ts';
 import { formatRuleSource, readRuleSource } from './rule-source.ts';
@@ -45,29 +45,29 @@ const TIME_MS_MAX = Date.UTC(2200, 0); // Anything later is a typo.
 const organisation = organisationName.optional();
 const version = z.number().int().nonnegative();
 
-const address = line(320);
+const address = singleLineString(320);
 const ruleSetVersion = z.enum(['published', 'draft']);
 
 /** How the test message arrives. */
 const arrivalSchema = z.strictObject({
   zone: z.enum(['inside', 'outside']),
-  listener: line(100),
+  listener: singleLineString(100),
   tls: z.boolean().default(false),
-  device: line(40).min(1).optional(),
+  device: singleLineString(40).min(1).optional(),
   receivedAtMs: z.number().int().nonnegative().optional(),
 });
 
 const dryRunMail = arrivalSchema.extend({
   sender: address,
   recipients: z.array(address.min(3)).min(1).max(RECIPIENTS_MAX),
-  subject: line(1000),
+  subject: singleLineString(1000),
   text: z.string().max(TEXT_CHARS_MAX).optional(),
   sizeBytes: z.number().int().nonnegative(),
   encrypted: z.boolean(),
   signed: z.boolean(),
   calendar: z.boolean().default(false),
-  headers: z.array(z.strictObject({ name: line(76), value: line(2000) })).max(50),
-  attachments: z.array(z.strictObject({ name: line(255), type: line(127) })).max(50),
+  headers: z.array(z.strictObject({ name: singleLineString(76), value: singleLineString(2000) })).max(50),
+  attachments: z.array(z.strictObject({ name: singleLineString(255), type: singleLineString(127) })).max(50),
 });
 
 const dryRunFile = arrivalSchema.extend({
@@ -82,7 +82,7 @@ const plannedSettings = z.strictObject({
   webmailUrl: webmailPolicySchema.shape.url.unwrap().optional(),
   hasSmsProvider: z.boolean().optional(),
   pdf: pdfPolicySchema.optional(),
-  domains: z.array(line(253)).max(DOMAINS_MAX).optional(),
+  domains: z.array(singleLineString(253)).max(DOMAINS_MAX).optional(),
 });
 
 interface RuleSetAnalysis {
@@ -132,11 +132,19 @@ const UI_CONDITION_KINDS = Object.fromEntries(
 ) as Readonly<Record<ConditionKind, UiConditionKind>>;
 
 export const policyRouter = router({
-  conditions: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' }).query(
-    () => UI_CONDITION_KINDS,
-  ),
+  conditions: queryProcedure({
+    access: 'rules',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(() => UI_CONDITION_KINDS),
 
-  state: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
+  state: queryProcedure({
+    access: 'rules',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ organisation }).optional())
     .query(async ({ ctx, input }) => {
       const state = await ctx.services.policy.state(input);
@@ -152,12 +160,22 @@ export const policyRouter = router({
     }),
 
   /** The names of this gateway's routes that the rule set may choose. */
-  routes: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
+  routes: queryProcedure({
+    access: 'rules',
+    scope: 'organisation',
+    supportsPastView: false,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ organisation }))
     .query(({ ctx, input }) => ctx.services.policy.routes(input)),
 
   /** Checks whether a recipient without a key can open what the rule set sends through this gateway. Saves nothing. */
-  check: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
+  check: queryProcedure({
+    access: 'rules',
+    scope: 'organisation',
+    supportsPastView: false,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ organisation, book: ruleSetSchema, planned: plannedSettings.optional() }))
     .mutation(async ({ ctx, input }) => {
       requireValidRuleSet(input.book);
@@ -165,12 +183,22 @@ export const policyRouter = router({
     }),
 
   /** Parses YAML into a rule set, or returns the problems with their line numbers. */
-  checkSource: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
+  checkSource: queryProcedure({
+    access: 'rules',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ source: z.string().max(SOURCE_CHARS_MAX) }))
     .mutation(async ({ ctx, input }) => readRuleSource(input.source, await ctx.services.directory.names())),
 
   /** Converts a possibly incomplete rule set from the structured editor to YAML, and returns its problems. */
-  sourceOf: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
+  sourceOf: queryProcedure({
+    access: 'rules',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ book: z.record(z.string(), z.unknown()) }))
     .mutation(async ({ ctx, input }) => {
       const source = formatRuleSource(input.book);
@@ -179,12 +207,17 @@ export const policyRouter = router({
     }),
 
   /** Returns the rule set with a ready-made rule. A content rule is in monitor mode, and comes with word lists. Saves nothing. */
-  withTemplate: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
+  withTemplate: queryProcedure({
+    access: 'rules',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(
       z.strictObject({
         book: ruleSetSchema,
         template: z.enum([...CONTENT_TEMPLATES, 'conversation']),
-        ruleName: line(200).min(1).optional(),
+        ruleName: singleLineString(200).min(1).optional(),
         /** Whether a content rule also encrypts what it cannot read, which includes every photo and scan. Default: true. */
         encryptUnreadable: z.boolean().optional(),
       }),
@@ -201,7 +234,7 @@ export const policyRouter = router({
       throw new UnprocessableError(refusalText('policy.ruleNameTaken'));
     }),
 
-  saveDraft: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
+  saveDraft: mutationProcedure({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ organisation, book: ruleSetSchema, version, reason: optionalReason }))
     .mutation(async ({ ctx, input }) => {
       requireValidRuleSet(input.book);
@@ -209,22 +242,27 @@ export const policyRouter = router({
       await ctx.services.policy.saveDraft(draft, actorFromContext(ctx, auditReason));
     }),
 
-  discardDraft: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
+  discardDraft: mutationProcedure({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ organisation, version, reason: optionalReason }))
     .mutation(forwardTo((services) => services.policy.discardDraft)),
 
-  publish: change({
+  publish: mutationProcedure({
     access: 'rules',
     scope: 'organisation',
     discloses: 'nothing',
     approval: 'publish-rules',
-    exposes: 'publish-rules',
+    sensitiveAction: 'publish-rules',
   })
     .input(z.strictObject({ organisation, version, reason }))
     .mutation(forwardTo((services) => services.policy.publish)),
 
   /** Schedules the draft for publication at `fromMs`; null cancels the schedule. */
-  schedule: change({ access: 'rules', scope: 'organisation', discloses: 'nothing', exposes: 'publish-rules' })
+  schedule: mutationProcedure({
+    access: 'rules',
+    scope: 'organisation',
+    discloses: 'nothing',
+    sensitiveAction: 'publish-rules',
+  })
     .input(
       z.strictObject({
         organisation,
@@ -236,28 +274,43 @@ export const policyRouter = router({
     .mutation(forwardTo((services) => services.policy.schedule)),
 
   /** The rule set that `undo` would restore, or null. */
-  before: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
+  before: queryProcedure({
+    access: 'rules',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ organisation }))
     .query(async ({ ctx, input }) => {
       const ruleSet = await ctx.services.policy.before(input);
       return ruleSet && { book: ruleSet, ...analyse(ruleSet, await ctx.services.directory.names()) };
     }),
 
-  undo: change({ access: 'rules', scope: 'organisation', discloses: 'nothing', exposes: 'publish-rules' })
+  undo: mutationProcedure({
+    access: 'rules',
+    scope: 'organisation',
+    discloses: 'nothing',
+    sensitiveAction: 'publish-rules',
+  })
     .input(z.strictObject({ organisation, version, reason }))
     .mutation(forwardTo((services) => services.policy.undo)),
 
-  explain: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
+  explain: queryProcedure({
+    access: 'rules',
+    scope: 'organisation',
+    supportsPastView: false,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ organisation, mail: dryRunMail, book: ruleSetVersion }))
     .mutation(({ ctx, input }) => ctx.services.policy.explain(input)),
 
   /** Like `explain`, for a message file. */
-  explainFile: read({
+  explainFile: queryProcedure({
     access: 'rules',
     scope: 'organisation',
-    past: false,
+    supportsPastView: false,
     discloses: 'nothing',
-    costly: true,
+    expensive: true,
   })
     .input(z.strictObject({ organisation, file: dryRunFile, book: ruleSetVersion }))
     .mutation(({ ctx, input: { file, ...selection } }) => {

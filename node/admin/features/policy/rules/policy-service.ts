@@ -76,7 +76,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
     const stream = streamAtVersion(organisation, version);
     const saved = policy.get(resolveOwner(organisation));
     // Pin the draft: one saved while the approval is being looked up is not the approved one.
-    const pinnedCommand = { ...command, seen: saved.draft?.savedAtMs };
+    const pinnedCommand = { ...command, expectedSavedAt: saved.draft?.savedAtMs };
     const run = () => perform(deps, ruleSetDecider, stream, pinnedCommand, actor);
     const about = approvalDetails(command, saved);
     if (about === null) await run();
@@ -87,7 +87,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
       const current = (saved.published ?? policy.published)?.book ?? DEFAULT_RULE_SET;
       const describeChange = (): string => describeRuleChange(current, next ?? current);
       const action = {
-        act: 'publish-rules',
+        kind: 'publish-rules',
         about: details,
         boundInput: { stream, version },
         describeChange,
@@ -169,7 +169,7 @@ async function explain(
   const sender = mail.sender === '' ? '' : parseAddressInput(mail.sender);
   const recipients = [...new Set(mail.recipients.map(parseAddressInput))];
   const isRestricted = isScoped && deps.models.organisations.hasMultiple();
-  const outcome = await dryRuns.run({ ...mail, sender, recipients }, { owner, book: ruleSet, isRestricted });
+  const outcome = await dryRuns.run({ ...mail, sender, recipients }, { owner, ruleSet, isRestricted });
   const { users } = deps.models;
   if (outcome.kind === 'quarantined') {
     return outcome.recipients.map((recipient) => ({

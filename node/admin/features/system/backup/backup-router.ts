@@ -6,13 +6,13 @@ import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
-  read,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { trustedCasInput } from '#node/admin/server/api/trusted-authorities.ts';
 
@@ -20,10 +20,10 @@ const KEYS_MAX = 5; // One per safe.
 const KEEP_DAYS_MAX = 3660;
 
 const target = z.discriminatedUnion('kind', [
-  z.strictObject({ kind: z.literal('folder'), path: line(500).min(1) }),
+  z.strictObject({ kind: z.literal('folder'), path: singleLineString(500).min(1) }),
   z.strictObject({
     kind: z.literal('s3'),
-    url: line(500).min(1),
+    url: singleLineString(500).min(1),
     region: z.string().regex(/^[\w-]{1,60}$/, FIELD_MESSAGES.region),
     accessKeyId: z.string().regex(/^[!-+\--.0-~]{1,200}$/, FIELD_MESSAGES.accessKeyId),
     secretKey: z.string().min(1).max(500).optional(),
@@ -32,25 +32,31 @@ const target = z.discriminatedUnion('kind', [
 ]);
 
 export const backupRouter = router({
-  state: read({ access: 'backup', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.backups.state(),
-  ),
+  state: queryProcedure({
+    access: 'backup',
+    scope: 'gateway',
+    supportsPastView: true,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.backups.state()),
 
-  stored: read({ access: 'backup', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.backups.stored(),
-  ),
+  stored: queryProcedure({
+    access: 'backup',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.backups.stored()),
 
-  set: change({
+  set: mutationProcedure({
     access: 'backup',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    tokens: false, // Choosing the backup key and target gives access to everything.
-    exposes: 'export-private-key',
+    allowApiTokens: false, // Choosing the backup key and target gives access to everything.
+    sensitiveAction: 'export-private-key',
   })
     .input(
       z.strictObject({
-        keys: z.array(line(200)).min(1).max(KEYS_MAX),
+        keys: z.array(singleLineString(200)).min(1).max(KEYS_MAX),
         target,
         everyHours: z.literal(BACKUP_INTERVALS_HOURS),
         atHourUtc: z.int().min(0).max(23),
@@ -60,20 +66,20 @@ export const backupRouter = router({
     )
     .mutation(forwardTo((services) => services.backups.set)),
 
-  start: change({
+  start: mutationProcedure({
     access: 'backup',
     scope: 'gateway',
     discloses: { recordedAs: 'BackupBegun' },
-    costly: true,
+    expensive: true,
   })
     .input(z.strictObject({ reason: optionalReason }))
     .mutation(({ ctx, input }) => ctx.services.backups.start(actorFromContext(ctx, input.reason))),
 
-  supportBundle: read({
+  supportBundle: queryProcedure({
     access: 'backup',
     scope: 'gateway',
-    past: false,
+    supportsPastView: false,
     discloses: dataExport(),
-    costly: true,
+    expensive: true,
   }).query(({ ctx }) => ctx.services.backups.supportBundle()),
 });

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { targetLocation } from '#domain/admin/backup/backup-plan.ts';
-import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
+import { type BackupResult, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
 import { Lock } from '#domain/kernel/lock.ts';
 import { SECOND_MS } from '#domain/kernel/time-units.ts';
 import { formatBackupName } from '#node/admin/backup/format/backup-name.ts';
@@ -25,7 +25,7 @@ export class BackupRunner {
   readonly #deps: ServiceDeps;
   readonly #stopping = new AbortController();
   /** Results not yet recorded in the event log, by backup name. */
-  readonly #unrecordedResults = new Map<string, BackupEnd>();
+  readonly #unrecordedResults = new Map<string, BackupResult>();
   #running: Promise<void> | null = null;
   readonly #pollLock = new Lock();
 
@@ -68,7 +68,7 @@ export class BackupRunner {
     const deps = this.#deps;
     const [{ node }] = await Promise.all([deps.ledger.identity(), awaitReadModels(deps)]).catch(throwRefusal);
     const { backups } = deps.models;
-    const plan = backups.planned?.plan;
+    const plan = backups.planState?.plan;
     if (!plan) throw new AdminRefusal('not-allowed', 'backup.notSetUp');
     let madeAtMs = actor.atMs; // Backup names have a resolution of one second.
     while (backups.runs.some((run) => run.name === formatBackupName(node, madeAtMs))) madeAtMs += SECOND_MS;
@@ -82,10 +82,10 @@ export class BackupRunner {
     onProgress({ name, step: 'storing', doneBytes: 0, sizeBytes: null });
     const finish = async (): Promise<void> => {
       const { signal } = this.#stopping;
-      const end = await makeBackup(deps, { plan, name, node, madeAtMs, signal, onProgress });
-      const level = 'problem' in end ? 'error' : 'info';
-      deps.log[level]({ backup: name, ...end }, 'backup ended');
-      this.#unrecordedResults.set(name, end);
+      const result = await makeBackup(deps, { plan, name, node, madeAtMs, signal, onProgress });
+      const level = 'problem' in result ? 'error' : 'info';
+      deps.log[level]({ backup: name, ...result }, 'backup ended');
+      this.#unrecordedResults.set(name, result);
       await this.#recordEnd(name);
     };
     return { name, finish };
@@ -116,7 +116,7 @@ export class BackupRunner {
     if (text === null) return;
     const { name, atMs, withMail } = JSON.parse(text) as RestoreRecord;
     const actor = { ...this.#systemActor('sealgate restore'), requestId: `restore|${name}|${atMs}` };
-    const command = { type: 'NoteRestore', withMail, at: atMs } as const;
+    const command = { type: 'RecordRestore', withMail, at: atMs } as const;
     await perform(this.#deps, backupDecider, backupStream(name), command, actor);
     rmSync(restoreMarker);
   }

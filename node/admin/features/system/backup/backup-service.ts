@@ -47,21 +47,21 @@ export function backupService(deps: Deps, status: () => Promise<GatewayStatus>) 
   const { models, settings, ledger, backups: runner } = deps;
   return {
     async state(): Promise<BackupState> {
-      const identity = deps.past ? null : await ledger.identity().catch(throwBackupRefusal);
-      const { planned, runs } = models.backups;
+      const identity = deps.pastView ? null : await ledger.identity().catch(throwBackupRefusal);
+      const { planState, runs } = models.backups;
       return {
         gateway: settings.node,
         signer: identity && signerFingerprint(identity.publicKey),
-        plan: planned && toRow(planned.plan),
-        running: deps.past ? null : runner.progress,
+        plan: planState && toRow(planState.plan),
+        running: deps.pastView ? null : runner.progress,
         ...getBackupStatus(deps, deps.nowMs()),
         runs,
       };
     },
     /** Lists the backups at the destination. */
     async stored(): Promise<readonly StoredBackup[]> {
-      const { planned } = models.backups;
-      return planned ? listStored(deps, planned.plan.target).catch(throwBackupRefusal) : [];
+      const { planState } = models.backups;
+      return planState ? listStored(deps, planState.plan.target).catch(throwBackupRefusal) : [];
     },
     /** Fails if the destination cannot be listed. A new key needs the same approval as a private key export. */
     async set(change: BackupPlanChange, actor: Actor) {
@@ -89,7 +89,7 @@ async function setPlan(deps: Deps, change: BackupPlanChange, actor: Actor): Prom
     }
   }
   await awaitReadModels(deps);
-  const current = deps.models.backups.planned?.plan;
+  const current = deps.models.backups.planState?.plan;
   const target = await resolveTarget(deps, change.target, current?.target);
   // Check only a changed destination, so that the schedule can be stopped while it is unreachable.
   if (target !== current?.target) await listStored(deps, target);
@@ -102,7 +102,7 @@ async function setPlan(deps: Deps, change: BackupPlanChange, actor: Actor): Prom
   // So does the holder of an existing key who gets the files.
   const isRedirected = deps.models.approvals.protectsContent && target !== current?.target;
   if (!isRedirected && keys.every((key) => current?.keys.includes(key))) await recordPlan();
-  else await withApproval(deps, { act: 'export-private-key', about }, actor, recordPlan);
+  else await withApproval(deps, { kind: 'export-private-key', about }, actor, recordPlan);
 }
 
 /** Returns `current` itself if nothing changes. */

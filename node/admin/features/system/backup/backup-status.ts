@@ -12,23 +12,23 @@ export function getBackupStatus(
   { models: { backups, erasures }, settings: { node } }: Pick<ServiceDeps, 'models' | 'settings'>,
   nowMs: number,
 ): Pick<BackupState, 'nextAtMs' | 'lastTested' | 'failed' | 'isOld'> {
-  const { planned } = backups;
+  const { planState } = backups;
   const ownBackups = backups
     .listByGateway(node)
     .filter(({ begunAt }) => begunAt <= nowMs + CLOCK_SKEW_MS_MAX);
   const lastTested = backups.findLastTested(node);
   const testedAt = lastTested && ownBackups.includes(lastTested) ? lastTested.begunAt : null;
   const triedAt = ownBackups[0]?.begunAt ?? null;
-  const untested = ownBackups.filter(
+  const untestedCount = ownBackups.filter(
     ({ begunAt, end }) => end?.outcome === 'test-failed' && begunAt > (testedAt ?? 0),
   ).length;
   const lastFinished = ownBackups.find(({ end }) => end !== null && end.outcome !== 'interrupted');
   const erasedAt = erasures.all().reduce((latest, { atMs }) => Math.max(latest, atMs), 0);
   return {
-    nextAtMs: planned && nextBackupAt(planned, { testedAt, triedAt, untested }, erasedAt),
+    nextAtMs: planState && nextBackupAt(planState, { testedAt, triedAt, untestedCount }, erasedAt),
     lastTested,
     failed: lastFinished?.end && 'problem' in lastFinished.end ? lastFinished : null,
-    isOld: planned !== null && isBackupOverdue(planned, testedAt, nowMs),
+    isOld: planState !== null && isBackupOverdue(planState, testedAt, nowMs),
   };
 }
 

@@ -6,7 +6,7 @@ import {
   RETAINED_BACKUPS_MIN,
 } from '#domain/admin/backup/backup-plan.ts';
 import {
-  type BackupEnd,
+  type BackupResult,
   backupDecider,
   backupStream,
   hasPassedRestoreTest,
@@ -15,7 +15,7 @@ import { type BackupJob, startJob } from '#node/admin/backup/job-process.ts';
 import type { BackupStore } from '#node/admin/backup/stores/backup-store.ts';
 import { createFolderStore } from '#node/admin/backup/stores/folder-store.ts';
 import { createS3Store } from '#node/admin/backup/stores/s3-store.ts';
-import { openPassword } from '#node/admin/server/api/server-passwords.ts';
+import { unsealPassword } from '#node/admin/server/api/server-passwords.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { BackupProgress } from './backup-types.ts';
@@ -32,7 +32,7 @@ export interface StartedBackup {
   onProgress(progress: BackupProgress): void;
 }
 
-export async function makeBackup(deps: ServiceDeps, started: StartedBackup): Promise<BackupEnd> {
+export async function makeBackup(deps: ServiceDeps, started: StartedBackup): Promise<BackupResult> {
   const { plan, name, madeAtMs, signal, onProgress } = started;
   let sizeBytes: number | null = null;
   let doneBytes = 0;
@@ -103,7 +103,7 @@ export async function openTargetStore(
 ): Promise<BackupStore> {
   if (target.kind === 'folder') return createFolderStore(target.path);
   return createS3Store(
-    { ...target, ...settings.fetch, secretKey: await openPassword(keys, target.secret) },
+    { ...target, ...settings.fetch, secretKey: await unsealPassword(keys, target.secret) },
     signal,
   );
 }

@@ -10,7 +10,7 @@ import type { settingsService } from '#node/admin/features/system/settings/setti
 import type { RequestedEntry, SettingsOutcome } from '#node/admin/features/system/settings/settings-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { readOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
+import { readPairingOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
 import { usesTls } from '#node/pki/tls/shared-certificate-file.ts';
 import { loadSettingsText } from '#node/platform/config/edit-settings.ts';
 import { isPlainObject } from '#node/platform/config/entry-paths.ts';
@@ -68,18 +68,18 @@ export function builtInWebmailService(
   function initialListener(): Section {
     if (settings.webmail) return {};
     if (!settings.tryOut) return PUBLIC_LISTENER;
-    const offer = readOffer(layout);
+    const offer = readPairingOffer(layout);
     return offer ? { port: offer.port, linkPort: offer.linkPort } : {};
   }
 
   return {
     async status(): Promise<BuiltInStatus> {
       const { local, shared } = await loadSections();
-      const planned = { ...initialListener(), ...shared.get('cluster'), ...local };
+      const configuredListener = { ...initialListener(), ...shared.get('cluster'), ...local };
       const { address, port, behindTls } = settingsSchema.shape.webmail.unwrap().parse({
-        address: settings.webmail?.address ?? planned.address,
-        port: settings.webmail?.port ?? planned.port,
-        behindTls: settings.webmail?.behindTls ?? planned.behindTls,
+        address: settings.webmail?.address ?? configuredListener.address,
+        port: settings.webmail?.port ?? configuredListener.port,
+        behindTls: settings.webmail?.behindTls ?? configuredListener.behindTls,
       });
       const fallbackState = settings.hasDemoWebmail ? 'demo' : 'off';
       const state = settings.webmail?.builtIn ? 'on' : fallbackState;

@@ -39,16 +39,16 @@ export interface ConditionFacts {
     readonly alive: boolean | null;
   }[];
   /** Null if nothing blocks changes. */
-  readonly obstacle: WriteBlocker | null;
+  readonly writeBlocker: WriteBlocker | null;
   readonly shadow: 'require' | 'prefer' | 'off';
   /** Whether mail is rejected because no gateway can take a required second copy, or because this gateway was removed. */
   readonly refusing: boolean;
 }
 
 export function clusterCondition(facts: ConditionFacts): ClusterCondition {
-  const { self, members, obstacle, shadow, refusing } = facts;
+  const { self, members, writeBlocker, shadow, refusing } = facts;
   const selfMember = members.find(({ node }) => node === self);
-  switch (obstacle) {
+  switch (writeBlocker) {
     case 'no-quorum':
       if (refusing) return 'cut-off';
       return selfMember?.role === 'standby' ? 'pair-apart' : 'no-majority';

@@ -1,12 +1,12 @@
 /**
- * Builds the admin API's member rows and cluster summary from the ledger's view, the event log and etcd. `engine` is
+ * Builds the admin API's member rows and cluster summary from the ledger's view, the event log and etcd. `etcdMembers` is
  * etcd and `room` its storage use. The generation increases with each recovery from a lost majority.
  */
 
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { ClusterDetails } from '#node/cluster/administration/port.ts';
-import { type ClusterFacts, toObservedMembers } from '#node/cluster/membership/member/observed-cluster.ts';
+import { type ClusterSnapshot, toObservedMembers } from '#node/cluster/membership/member/observed-cluster.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import type { Probe } from '#node/cluster/peer/probes.ts';
 import { readCounts, type ShadowCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
@@ -53,7 +53,7 @@ export function createClusterSummary(
     if (view.mode === 'single') return null;
     refreshDetails();
     const { etcdMembers, storage, etcdFault } = cached;
-    const facts = { view, log, engine: etcdMembers };
+    const facts = { view, log, etcdMembers };
     const rows = buildMemberRows(facts, await peerProxy.probes());
     const condition = evaluateClusterCondition(facts, rows, settings, readCounts(layout.shadowCounts));
     if (condition === null) return null;
@@ -85,7 +85,7 @@ export function createClusterSummary(
 }
 
 /** `probes` is null while `peer` does not respond. */
-export function buildMemberRows(facts: ClusterFacts, probes: readonly Probe[] | null): ClusterMemberRow[] {
+export function buildMemberRows(facts: ClusterSnapshot, probes: readonly Probe[] | null): ClusterMemberRow[] {
   const { view } = facts;
   const observed = toObservedMembers(facts);
   return view.members.map((member, index) => {
@@ -122,7 +122,7 @@ function getRefusal(
 
 /** Returns null on a standalone gateway. */
 export function evaluateClusterCondition(
-  { view, log }: ClusterFacts,
+  { view, log }: ClusterSnapshot,
   members: readonly ClusterMemberRow[],
   { spool }: Settings,
   copies: Pick<ShadowCounts, 'refusing'> | null,
@@ -130,5 +130,5 @@ export function evaluateClusterCondition(
   if (view.mode === 'single') return null;
   const shadow = resolveShadowMode(spool.shadow, view);
   const refusing = copies?.refusing ?? false;
-  return clusterCondition({ self: view.self, members, obstacle: log.obstacle, shadow, refusing });
+  return clusterCondition({ self: view.self, members, writeBlocker: log.writeBlocker, shadow, refusing });
 }

@@ -1,15 +1,15 @@
 /** The declarations that most procedures of the Cluster page share. */
-import { change, read } from '#node/admin/server/api/trpc.ts';
+import { mutationProcedure, queryProcedure } from '#node/admin/server/api/trpc.ts';
 
 const DECLARATION = { access: 'cluster', scope: 'gateway', discloses: 'nothing' } as const;
 
-export const readCluster = read({ ...DECLARATION, past: false });
+export const readCluster = queryProcedure({ ...DECLARATION, supportsPastView: false });
 
 /** Also open to system and network operators. */
-export const readClusterStatus = read({
+export const readClusterStatus = queryProcedure({
   ...DECLARATION,
   roles: ['system-operator', 'network-operator'],
-  past: false,
+  supportsPastView: false,
 });
 
-export const changeCluster = change(DECLARATION);
+export const changeCluster = mutationProcedure(DECLARATION);

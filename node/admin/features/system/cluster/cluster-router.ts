@@ -2,12 +2,12 @@
 
 import { z } from 'zod';
 import { requireInlineApproval } from '#node/admin/features/access/approvals/require-approval.ts';
-import { exposure } from '#node/admin/server/api/exposure.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { secretDisclosure } from '#node/admin/server/api/procedure-meta.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
+  mutationProcedure,
   optionalReason,
   reason,
   router,
@@ -29,13 +29,13 @@ export const clusterRouter = router({
       await ctx.services.cluster.init(actor);
       return ctx.services.settings.initCluster(input, actor);
     }),
-  token: change({
+  token: mutationProcedure({
     access: 'cluster',
     scope: 'gateway',
     discloses: secretDisclosure('role'),
     dangerous: true, // The token admits a host, which then receives all keys.
-    tokens: false, // Whoever joins a gateway to the cluster has its CLI.
-    exposes: 'export-private-key',
+    allowApiTokens: false, // Whoever joins a gateway to the cluster has its CLI.
+    sensitiveAction: 'export-private-key',
   })
     .input(z.strictObject({ role: role.default('auto'), reason: optionalReason }))
     .mutation(forwardTo((services) => services.cluster.token)),
@@ -69,13 +69,13 @@ export const clusterRouter = router({
   replacePlan: readCluster
     .input(z.strictObject({ member }))
     .query(({ ctx, input }) => ctx.services.cluster.replacePlan(input)),
-  replace: change({
+  replace: mutationProcedure({
     access: 'cluster',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    tokens: false, // Whoever joins a gateway to the cluster has its CLI.
-    exposes: exposure<object>('change-system', { mustRepeat: true }),
+    allowApiTokens: false, // Whoever joins a gateway to the cluster has its CLI.
+    sensitiveAction: defineExposure<object>('change-system', { requiresResubmit: true }),
   })
     .input(z.strictObject({ member, withoutDrain: z.boolean().default(false), reason }))
     .mutation(forwardTo((services) => services.cluster.replace)),
@@ -88,7 +88,7 @@ export const clusterRouter = router({
   switchover: changeCluster
     .input(z.strictObject({ member: member.optional(), reason: optionalReason }))
     .mutation(forwardTo((services) => services.cluster.switchover)),
-  recover: change({
+  recover: mutationProcedure({
     access: 'cluster',
     scope: 'gateway',
     discloses: 'nothing',

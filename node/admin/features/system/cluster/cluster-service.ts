@@ -62,10 +62,10 @@ const REFUSAL_CODES: Readonly<Record<string, RefusalCode>> = {
 export function clusterService(
   deps: ServiceDeps & {
     readonly cluster: ClusterClient;
-    readonly others: Pick<PeerProxyClient, 'drain' | 'uncopied' | 'probes'>;
+    readonly peerProxy: Pick<PeerProxyClient, 'getDrainState' | 'listUncopied' | 'probes'>;
   },
 ) {
-  const { cluster, others, settings, layout, ledger, models } = deps;
+  const { cluster, peerProxy, settings, layout, ledger, models } = deps;
 
   const mapErrors = <T>(operation: Promise<T>): Promise<T> =>
     operation.catch((error: Error & { code?: string }) => {
@@ -73,15 +73,15 @@ export function clusterService(
       throw code ? new AdminRefusal(code, quotedText(error)) : toRefusal(error);
     });
 
-  const { findDeparture, ...drainService } = createDrainService(deps, cluster, others);
+  const { findDeparture, ...drainService } = createDrainService(deps, cluster, peerProxy);
   const switchoverService = createSwitchoverService(deps, cluster);
 
   const loadBaseStatus = async (): Promise<Omit<ClusterStatus, 'replacement' | 'uncopied'>> => {
     const [view, details, log] = await mapErrors(
       Promise.all([cluster.view(), cluster.details(), ledger.status()]),
     );
-    const facts = { view, log, engine: details.etcdMembers };
-    const members = buildMemberRows(facts, view.mode === 'single' ? null : await others.probes());
+    const facts = { view, log, etcdMembers: details.etcdMembers };
+    const members = buildMemberRows(facts, view.mode === 'single' ? null : await peerProxy.probes());
     const isCutOffChoiceOpen = settings.spool.shadow === 'auto';
     return {
       mode: view.mode,
@@ -119,7 +119,7 @@ export function clusterService(
     async status(): Promise<ClusterStatus> {
       const [status, uncopied] = await Promise.all([
         loadBaseStatus(),
-        mapErrors(cluster.view()).then((view) => listUncopiedMessages(view, others)),
+        mapErrors(cluster.view()).then((view) => listUncopiedMessages(view, peerProxy)),
       ]);
       const formatWarning =
         status.condition === 'superseded' ? formatLeftBehindWarning : formatUncopiedWarning;
@@ -166,7 +166,7 @@ export function clusterService(
       if (role !== 'witness' && actor.actor !== 'cli' && models.approvals.isRequiredFor('export-private-key'))
         await withApproval(
           deps,
-          { act: 'export-private-key', about: { joins: role } },
+          { kind: 'export-private-key', about: { joins: role } },
           actor,
           async () => {},
         );

@@ -7,7 +7,7 @@ import type { DepartureGoal } from '#domain/cluster/departure.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import type { EtcdStorage } from '#node/cluster/administration/port.ts';
 import type { ReplacementPlan, ReplacementRow } from '#node/cluster/membership/member/replacement-steps.ts';
-import type { Uncopied } from '#node/cluster/shadow/protocol/uncopied.ts';
+import type { UncopiedMessages } from '#node/cluster/shadow/protocol/uncopied.ts';
 import type { OfflineStatus } from '#node/storage/ledger/offline-port.ts';
 import type { ClusterCondition } from './cluster-condition.ts';
 
@@ -101,7 +101,7 @@ export interface DepartureRow {
 }
 
 /** The accepted messages that are on this gateway only. */
-export interface UncopiedRow extends Uncopied {
+export interface UncopiedRow extends UncopiedMessages {
   readonly node: string;
   readonly name: string;
 }

@@ -25,7 +25,7 @@ const NO_RESPONSE = { draining: false, left: 0, inLine: 0, queued: 0, held: 0, h
 export function createDrainService(
   { ledger }: Pick<ServiceDeps, 'ledger'>,
   cluster: Pick<ClusterClient, 'view' | 'remove'>,
-  peerProxy: Pick<PeerProxyClient, 'drain'>,
+  peerProxy: Pick<PeerProxyClient, 'getDrainState'>,
 ) {
   async function executeCommand(command: ClusterCommand, actor: Actor): Promise<void> {
     const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, actor);
@@ -50,7 +50,7 @@ export function createDrainService(
     node,
     name,
   }: Pick<ClusterMember, 'node' | 'name'>): Promise<DrainState> {
-    const state = await peerProxy.drain(node);
+    const state = await peerProxy.getDrainState(node);
     if (state !== null) return state;
     throw new AdminRefusal('unavailable', 'cluster.cannotHandOver', { gateway: name });
   }
@@ -84,12 +84,12 @@ export function createDrainService(
       await executeCommand(
         on
           ? { type: 'BeginDeparture', node, aim: 'empty', toPair: false, at: actor.atMs }
-          : { type: 'CallOffDeparture', node, at: actor.atMs },
+          : { type: 'CancelDeparture', node, at: actor.atMs },
         actor,
       );
       const deadlineMs = performance.now() + APPLY_TIMEOUT_MS;
       for (;;) {
-        const state = await peerProxy.drain(node);
+        const state = await peerProxy.getDrainState(node);
         if (state?.draining === on) return state;
         if (performance.now() > deadlineMs)
           return state ?? { ...NO_RESPONSE, waitsFor: `${name} is not responding` };

@@ -39,7 +39,7 @@ export function createReplacementService(deps: ServiceDeps, readStatus: () => Pr
 
   /** Cancels its departure, if any. A replacement that continues starts the departure again. */
   async function stopDeparture(node: string, actor: Actor): Promise<void> {
-    const command = { type: 'CallOffDeparture', node } as const;
+    const command = { type: 'CancelDeparture', node } as const;
     const stepActor = { ...actor, requestId: `${actor.requestId}/stay` };
     await perform(deps, clusterDecider, CLUSTER_STREAM, command, stepActor);
   }

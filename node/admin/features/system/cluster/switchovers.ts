@@ -61,7 +61,7 @@ export function createSwitchoverService(
     }
     const absent = members.find(({ alive }) => !alive);
     if (absent) throw new AdminRefusal('not-allowed', 'cluster.startFirst', { gateway: absent.name });
-    if (to.version !== from.version || to.reads !== from.reads)
+    if (to.version !== from.version || to.maxLogFormat !== from.maxLogFormat)
       throw new AdminRefusal('not-allowed', 'cluster.mixedReleases');
     const state = await loadState(ledger, clusterDecider, CLUSTER_STREAM);
     const decision = clusterDecider.decide({ type: 'BeginSwitchover', to: to.node, at: 0 }, state);
@@ -73,12 +73,12 @@ export function createSwitchoverService(
     findSwitchover: loadSwitchover,
     plan,
     async begin(request: { member?: string | undefined }, actor: Actor): Promise<SwitchoverPlan> {
-      const planned = await plan(request);
-      if (planned.state !== 'possible') return planned;
-      const command = { type: 'BeginSwitchover', to: planned.node, at: actor.atMs } as const;
+      const switchoverPlan = await plan(request);
+      if (switchoverPlan.state !== 'possible') return switchoverPlan;
+      const command = { type: 'BeginSwitchover', to: switchoverPlan.node, at: actor.atMs } as const;
       const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, actor);
       if (result.kind === 'refused') throw clusterRefusalError(result.refusal);
-      return { ...planned, state: 'running' };
+      return { ...switchoverPlan, state: 'running' };
     },
   };
 }

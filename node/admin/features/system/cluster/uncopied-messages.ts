@@ -9,7 +9,7 @@ import type { UncopiedRow } from './cluster-types.ts';
 
 export async function listUncopiedMessages(
   { mode, members, self, quorum }: ClusterView,
-  peerProxy: Pick<PeerProxyClient, 'uncopied'>,
+  peerProxy: Pick<PeerProxyClient, 'listUncopied'>,
 ): Promise<UncopiedRow[]> {
   if (mode === 'single') return [];
   const running = members.filter(
@@ -17,7 +17,7 @@ export async function listUncopiedMessages(
   );
   const rows = await Promise.all(
     running.map(async ({ node, name }) => {
-      const uncopied = await peerProxy.uncopied(node);
+      const uncopied = await peerProxy.listUncopied(node);
       return uncopied && uncopied.count > 0 ? [{ node, name, ...uncopied }] : [];
     }),
   );

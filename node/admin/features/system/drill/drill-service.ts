@@ -61,7 +61,7 @@ export interface DrillPlan {
 
 interface DrillDeps extends RecordDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
-  readonly others: Pick<PeerProxyClient, 'adminRequest'>;
+  readonly peerProxy: Pick<PeerProxyClient, 'adminRequest'>;
 }
 
 interface Member {
@@ -77,7 +77,7 @@ export function createFailoverDrill(
   status: StatusService,
   certificates: () => Promise<ServerList>,
 ) {
-  const { settings, ledger, cluster, others, log } = deps;
+  const { settings, ledger, cluster, peerProxy, log } = deps;
   /** The latest drill that this process has started. */
   let current: DrillReport | null = null;
 
@@ -113,7 +113,7 @@ export function createFailoverDrill(
     const requests = (await listMembers()).map(async (member) => {
       const facts = member.isSelf
         ? await loadLocalFacts()
-        : await sendRequest(others, member.node, DRILL_FACTS, {}, PEER_ACTION_TIMEOUT_MS);
+        : await sendRequest(peerProxy, member.node, DRILL_FACTS, {}, PEER_ACTION_TIMEOUT_MS);
       return { ...member, hostname: facts?.hostname ?? '', facts };
     });
     // The holder of the address goes first, so that the address moves in both directions and ends where it was.
@@ -130,7 +130,7 @@ export function createFailoverDrill(
   /** The newest drill that any gateway knows of. */
   async function findLatestReport(): Promise<DrillReport | null> {
     const requests = (await listMembers()).map(async ({ node, name, isSelf }) => {
-      const report = isSelf ? current : await sendRequest(others, node, DRILL_REPORT, {});
+      const report = isSelf ? current : await sendRequest(peerProxy, node, DRILL_REPORT, {});
       return report ?? loadRecordedReport(name);
     });
     const reports = (await Promise.all(requests)).filter((report) => report !== null);
@@ -203,7 +203,7 @@ export function createFailoverDrill(
       const round = { endpoints: [...endpoints], gateways, by: actor };
       const measurements = member?.isSelf
         ? await runLocalRound(round)
-        : member && (await sendRequest(others, member.node, DRILL_ROUND, round, ROUND_TIMEOUT_MS));
+        : member && (await sendRequest(peerProxy, member.node, DRILL_ROUND, round, ROUND_TIMEOUT_MS));
       if (!measurements) return [drillNote('interrupted', { gateway })];
       current = { ...drill, rounds: [...(current?.rounds ?? []), { gateway, measurements }] };
       const problems = measurements

@@ -22,7 +22,7 @@ type Reports = z.infer<typeof reportsSchema>;
 
 export interface GatewaysDeps extends Pick<ProcessContext, 'settings' | 'layout'> {
   readonly cluster: Pick<ClusterClient, 'view'>;
-  readonly others: Pick<PeerProxyClient, 'adminRequest'>;
+  readonly peerProxy: Pick<PeerProxyClient, 'adminRequest'>;
 }
 
 const reportsPath = ({ layout }: GatewaysDeps): string => join(layout.web, 'endpoints.json');
@@ -63,10 +63,10 @@ export async function queryEndpoints(deps: GatewaysDeps): Promise<Reports> {
     .filter(({ isSelf }) => !isSelf)
     .map(async ({ node, alive }) => {
       const report =
-        (await sendRequest(deps.others, node, ENDPOINTS, {})) ??
+        (await sendRequest(deps.peerProxy, node, ENDPOINTS, {})) ??
         previous[node] ??
         (alive
-          ? machineSchema.safeParse(await sendRequest(deps.others, node, HOST_STATE, {})).data?.state
+          ? machineSchema.safeParse(await sendRequest(deps.peerProxy, node, HOST_STATE, {})).data?.state
           : undefined);
       return report ? [[node, report] as const] : [];
     });

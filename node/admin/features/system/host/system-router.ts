@@ -1,44 +1,59 @@
 /** Procedures for hosts: state, run level, process restarts, reboots and log level. */
 import {
   actorFromContext,
-  change,
-  line,
+  mutationProcedure,
   optionalReason,
-  read,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { logLevelRequest, powerRequest, restartRequest, runLevelRequest } from './system-types.ts';
 
 /** The gateway's name in the cluster; defaults to the one that receives the request. */
-const gateway = line(63).min(1).optional();
+const gateway = singleLineString(63).min(1).optional();
 
 export const systemRouter = router({
-  machines: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.system.machines(),
-  ),
+  machines: queryProcedure({
+    access: 'system',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.system.machines()),
 
-  setRunLevel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+  setRunLevel: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(runLevelRequest.extend({ gateway, reason }))
     .mutation(({ ctx, input: { gateway: target, reason: auditReason, ...request } }) =>
-      ctx.services.system.act(target, { act: 'run-level', ...request }, actorFromContext(ctx, auditReason)),
+      ctx.services.system.runAction(
+        target,
+        { act: 'run-level', ...request },
+        actorFromContext(ctx, auditReason),
+      ),
     ),
 
-  restart: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+  restart: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(restartRequest.extend({ gateway, reason: optionalReason }))
     .mutation(({ ctx, input: { gateway: target, reason: auditReason, ...request } }) =>
-      ctx.services.system.act(target, { act: 'restart', ...request }, actorFromContext(ctx, auditReason)),
+      ctx.services.system.runAction(
+        target,
+        { act: 'restart', ...request },
+        actorFromContext(ctx, auditReason),
+      ),
     ),
 
-  power: change({ access: 'system', scope: 'gateway', discloses: 'nothing', dangerous: true })
+  power: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(powerRequest.extend({ gateway, reason }))
     .mutation(({ ctx, input: { gateway: target, reason: auditReason, ...request } }) =>
-      ctx.services.system.act(target, { act: 'power', ...request }, actorFromContext(ctx, auditReason)),
+      ctx.services.system.runAction(target, { act: 'power', ...request }, actorFromContext(ctx, auditReason)),
     ),
 
-  setLogLevel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+  setLogLevel: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(logLevelRequest.extend({ gateway, reason: optionalReason }))
     .mutation(({ ctx, input: { gateway: target, reason: auditReason, ...request } }) =>
-      ctx.services.system.act(target, { act: 'log-level', ...request }, actorFromContext(ctx, auditReason)),
+      ctx.services.system.runAction(
+        target,
+        { act: 'log-level', ...request },
+        actorFromContext(ctx, auditReason),
+      ),
     ),
 });

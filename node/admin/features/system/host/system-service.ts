@@ -56,7 +56,7 @@ const HOST_ACTION = definePeerRequest(
 
 interface SystemDeps extends RecordDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
-  readonly others: Pick<PeerProxyClient, 'adminRequest'>;
+  readonly peerProxy: Pick<PeerProxyClient, 'adminRequest'>;
 }
 
 const EVENTS: Readonly<Record<MachineRequest['act'], string>> = {
@@ -73,7 +73,7 @@ function toRefusal(error: unknown): HostResponse {
 }
 
 export function systemService(deps: SystemDeps, status: StatusService, daemon: PowerDeps['daemon'] = null) {
-  const { settings, layout, cluster, others } = deps;
+  const { settings, layout, cluster, peerProxy } = deps;
   const host = { ...deps, daemon, membership };
 
   async function membership() {
@@ -100,7 +100,7 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
   }
 
   async function peerStartTime(node: string): Promise<number | null> {
-    const response = await sendRequest(others, node, HOST_STATE, {});
+    const response = await sendRequest(peerProxy, node, HOST_STATE, {});
     return response?.state?.processes.find(({ name }) => name === 'peer')?.sinceMs ?? null;
   }
 
@@ -114,7 +114,7 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
       request.act === 'restart' && request.process === 'peer' ? await peerStartTime(node) : null;
     const deadlineMs = performance.now() + REMOTE_ACTION_TIMEOUT_MS;
     const response = await sendRequest(
-      others,
+      peerProxy,
       node,
       HOST_ACTION,
       { request, by: actor },
@@ -133,7 +133,7 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
     /** This one first. */
     async machines(): Promise<readonly MachineRow[]> {
       const rows = (await otherGateways()).map(async ({ node, name }) => {
-        const response = await sendRequest(others, node, HOST_STATE, {});
+        const response = await sendRequest(peerProxy, node, HOST_STATE, {});
         return { name, isThis: false, state: response?.state ?? null };
       });
       const local = readLocalState().then((state) => ({
@@ -144,7 +144,7 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
       return Promise.all([local, ...rows]);
     },
     /** `gateway` is a name, or undefined for this one. Works even while the event log is not writable. */
-    async act(gateway: string | undefined, request: MachineRequest, actor: Actor) {
+    async runAction(gateway: string | undefined, request: MachineRequest, actor: Actor) {
       checkLogFormatFor(deps, EVENTS[request.act]);
       if (gateway === undefined || gateway === settings.node) return runLocally(request, actor);
       const target = (await otherGateways()).find(({ name }) => name === gateway);
@@ -167,7 +167,7 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
       await runLocally(request, actor);
       const missing = (view ? listOtherGateways(view) : []).map(async ({ node, name }) => {
         const query = { request, by: { ...actor, requestId: randomUUID() } };
-        const response = await sendRequest(others, node, HOST_ACTION, query, PASSWORD_TIMEOUT_MS);
+        const response = await sendRequest(peerProxy, node, HOST_ACTION, query, PASSWORD_TIMEOUT_MS);
         return response === null || response.refused !== undefined ? [name] : [];
       });
       return { missingOn: (await Promise.all(missing)).flat() };

@@ -18,14 +18,20 @@ import {
 } from '#domain/kernel/setting.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
-import { exposure } from '#node/admin/server/api/exposure.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import type { Exposure, ProcedureMeta } from '#node/admin/server/api/procedure-meta.ts';
 import type { DeciderRefusal } from '#node/admin/server/api/service-deps.ts';
-import { actorFromContext, change, optionalReason, read, reason } from '#node/admin/server/api/trpc.ts';
+import {
+  actorFromContext,
+  mutationProcedure,
+  optionalReason,
+  queryProcedure,
+  reason,
+} from '#node/admin/server/api/trpc.ts';
 
-type Access = Pick<ProcedureMeta, 'access' | 'roles' | 'alsoIn'>;
+type Access = Pick<ProcedureMeta, 'access' | 'roles' | 'additionalAreas'>;
 type Read = ReadProcedure & Access;
-type Change = ChangeProcedure & Access & { readonly exposes?: ApprovableAction };
+type Change = ChangeProcedure & Access & { readonly sensitiveAction?: ApprovableAction };
 
 /** `domain/` does not know the names of areas and roles. Assigning the list to this type checks them. */
 type CheckedSetting = Setting<unknown, DeciderRefusal> & {
@@ -55,8 +61,8 @@ const CUSTOM_HANDLERS: Readonly<Record<string, Handler<never>>> = {
 };
 
 function readProcedure(setting: Setting<unknown>, { name: _name, ...access }: Read): AnyTRPCProcedure {
-  return read({ scope: 'gateway', ...access, past: true, discloses: 'nothing' }).query(async ({ ctx }) =>
-    toFields(setting.field, await ctx.services.logSettings.get(setting)),
+  return queryProcedure({ scope: 'gateway', ...access, supportsPastView: true, discloses: 'nothing' }).query(
+    async ({ ctx }) => toFields(setting.field, await ctx.services.logSettings.get(setting)),
   );
 }
 
@@ -64,29 +70,38 @@ function buildExposure(
   setting: Setting<unknown, DeciderRefusal>,
   field: string,
   action: ApprovableAction,
-  harmless: Change['harmless'],
+  approvalExemption: Change['approvalExemption'],
 ): ApprovableAction | Exposure {
-  if (harmless === undefined) return action;
-  if (harmless === 'unless-turned-on')
-    return exposure<Record<string, unknown>>(action, {
+  if (approvalExemption === undefined) return action;
+  if (approvalExemption === 'unless-turned-on')
+    return defineExposure<Record<string, unknown>>(action, {
       when: async (input, { logSettings }) => Boolean(input[field]) && !(await logSettings.get(setting)),
     });
-  return exposure<object>(action, {
+  return defineExposure<object>(action, {
     before: async (_, { logSettings }) => toFields(field, await logSettings.get(setting)),
-    harmless: harmless.map((key) => `${field}.${key}`),
+    exemptPaths: approvalExemption.map((key) => `${field}.${key}`),
   });
 }
 
 function changeProcedure(setting: Setting<unknown, DeciderRefusal>, declared: Change): AnyTRPCProcedure {
   const { field } = setting;
   if (field === null) throw new Error(`${declared.name} needs a setting with a field`);
-  const { name: _name, input: schema = setting.schema, needsReason, exposes, harmless, ...access } = declared;
+  const {
+    name: _name,
+    input: schema = setting.schema,
+    needsReason,
+    sensitiveAction,
+    approvalExemption,
+    ...access
+  } = declared;
   const shape: Record<string, z.ZodType> = { [field]: schema, reason: needsReason ? reason : optionalReason };
-  return change({
+  return mutationProcedure({
     ...access,
     scope: 'gateway',
     discloses: 'nothing',
-    ...(exposes && { exposes: buildExposure(setting, field, exposes, harmless) }),
+    ...(sensitiveAction && {
+      sensitiveAction: buildExposure(setting, field, sensitiveAction, approvalExemption),
+    }),
   })
     .input(z.strictObject(shape))
     .mutation(({ ctx, input }) => {

@@ -1,8 +1,14 @@
 /** Procedures for this host's network: view it, try a change, and keep or revert it. */
 
 import { z } from 'zod';
-import { exposure } from '#node/admin/server/api/exposure.ts';
-import { change, forwardTo, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
+import {
+  forwardTo,
+  mutationProcedure,
+  optionalReason,
+  queryProcedure,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import { networkChangeSchema, TRIAL_SECONDS_MAX } from '#node/host/network/network-change.ts';
 
 const TRIAL_SECONDS = 300; // Time to open the admin UI at its new address and sign in with 2FA.
@@ -10,16 +16,19 @@ const TRIAL_SECONDS = 300; // Time to open the admin UI at its new address and s
 const trialInput = z.strictObject({ id: z.uuid(), reason: optionalReason });
 
 export const networkRouter = router({
-  view: read({ access: 'network', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.network.view(),
-  ),
+  view: queryProcedure({
+    access: 'network',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.network.view()),
 
-  try: change({
+  try: mutationProcedure({
     access: 'network',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true, // Whoever is the host's DNS server or router can read its traffic.
-    exposes: exposure<object>('change-mail-flow', { mustRepeat: true }),
+    sensitiveAction: defineExposure<object>('change-mail-flow', { requiresResubmit: true }),
   })
     .input(
       z.strictObject({
@@ -30,11 +39,11 @@ export const networkRouter = router({
     )
     .mutation(forwardTo((services) => services.network.beginTrial)),
 
-  keep: change({ access: 'network', scope: 'gateway', discloses: 'nothing' })
+  keep: mutationProcedure({ access: 'network', scope: 'gateway', discloses: 'nothing' })
     .input(trialInput)
     .mutation(forwardTo((services) => services.network.keep)),
 
-  undo: change({ access: 'network', scope: 'gateway', discloses: 'nothing' })
+  undo: mutationProcedure({ access: 'network', scope: 'gateway', discloses: 'nothing' })
     .input(trialInput)
     .mutation(forwardTo((services) => services.network.undo)),
 });

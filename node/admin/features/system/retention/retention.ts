@@ -12,7 +12,7 @@ import { expireImports } from '#node/admin/features/pki/imports/import-journal.t
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { listLocalMessages } from '#node/cluster/shadow/owner/local-messages.ts';
-import type { ClockWatch } from '#node/platform/clock/clock-watch.ts';
+import type { ClockMonitor } from '#node/platform/clock/clock-watch.ts';
 import { createRetentionClock } from '#node/platform/clock/retention-clock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { expireRecords } from '#node/storage/decisions/record-writer.ts';
@@ -20,7 +20,7 @@ import { expireQueueJournal } from '#node/storage/queue/scrub-journal.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 
 interface RetentionDeps extends Pick<ServiceDeps, 'layout' | 'settings' | 'nowMs'> {
-  readonly clock: Pick<ClockWatch, 'uncertainty'>;
+  readonly clock: Pick<ClockMonitor, 'uncertainty'>;
   readonly traces: Pick<LocalTraces, 'expire'>;
   readonly tally: Pick<ReportTally, 'expire'>;
   readonly alertMonitor: Pick<AlertMonitor, 'expire'>;
@@ -45,7 +45,7 @@ export function createRetention(deps: RetentionDeps): Retention {
     const expiry: TraceExpiry = {
       nowMs,
       beforeMs: Math.max(0, nowMs - tracesKeptDays * DAY_MS),
-      waiting: await listWaitingMessages(layout),
+      pendingSpoolIds: await listWaitingMessages(layout),
       freeBytesMin: 2 * settings.receive.freeBytesMin,
     };
     const steps = [

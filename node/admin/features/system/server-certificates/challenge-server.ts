@@ -9,7 +9,7 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { z } from 'zod';
-import type { AcmeTerms } from '#domain/admin/system/shared-certificates.ts';
+import type { AcmeOrderConfig } from '#domain/admin/system/shared-certificates.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
@@ -39,7 +39,7 @@ const ACME_CHALLENGES = definePeerRequest(
 export interface ChallengeDeps {
   readonly settings: Settings;
   readonly gateways: Pick<OtherGateways, 'queryAll'>;
-  readonly others: Pick<PeerProxyClient, 'adminRequest'>;
+  readonly peerProxy: Pick<PeerProxyClient, 'adminRequest'>;
 }
 
 /** The challenges of one order. */
@@ -54,7 +54,7 @@ export interface Challenges {
 }
 
 export type OpenChallenges = (
-  terms: Pick<AcmeTerms, 'challengePort' | 'challengeAddress'>,
+  terms: Pick<AcmeOrderConfig, 'challengePort' | 'challengeAddress'>,
 ) => Promise<Challenges>;
 
 /** Whether a listener of ours that answers challenges has this port. A null `host` stands for all addresses. */
@@ -123,13 +123,15 @@ function createLocalChallenges(settings: Settings) {
   return { serve, findKeyAuthorization, stop: () => Promise.all([...orders.keys()].map(endOrder)) };
 }
 
-export function createChallengeServer({ settings, gateways, others }: ChallengeDeps) {
+export function createChallengeServer({ settings, gateways, peerProxy }: ChallengeDeps) {
   const local = createLocalChallenges(settings);
 
   /** One entry for each gateway: its problem, or an empty string. */
   async function broadcast(request: ChallengeRequest): Promise<string[]> {
     const localProblem = await local.serve(request);
-    const responses = await gateways.queryAll((node) => sendRequest(others, node, ACME_CHALLENGES, request));
+    const responses = await gateways.queryAll((node) =>
+      sendRequest(peerProxy, node, ACME_CHALLENGES, request),
+    );
     const remote = responses.map(({ name, response }) => {
       const problem = response?.problem ?? 'no response';
       return problem && `${name}: ${problem}`;
@@ -143,13 +145,13 @@ export function createChallengeServer({ settings, gateways, others }: ChallengeD
   /** A gateway that cannot serve them does not stop the order, since the name may not lead to it. Rejects if none can. */
   const open: OpenChallenges = async ({ challengePort: port, challengeAddress: address }) => {
     const request = { id: randomUUID(), port, address };
-    const answers: string[] = [];
-    let results = await broadcast({ ...request, answers });
+    const keyAuthorizations: string[] = [];
+    let results = await broadcast({ ...request, answers: keyAuthorizations });
     if (!results.includes('')) throw new Error(results.join('; '));
     return {
       async add(keyAuthorization) {
-        answers.push(keyAuthorization);
-        results = await broadcast({ ...request, answers });
+        keyAuthorizations.push(keyAuthorization);
+        results = await broadcast({ ...request, answers: keyAuthorizations });
       },
       problems: () => results.filter(Boolean),
       async close() {

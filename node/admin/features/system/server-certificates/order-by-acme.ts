@@ -9,7 +9,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
-import type { AcmeTerms } from '#domain/admin/system/shared-certificates.ts';
+import type { AcmeOrderConfig } from '#domain/admin/system/shared-certificates.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { ia5String, implicit, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
@@ -40,7 +40,7 @@ import type { ServerName } from './server-certificates-types.ts';
 import { readServerIdentity, type ServerIdentity } from './uploaded-files.ts';
 
 /** A recurring ACME order for this gateway's own certificate, stored in a local file with its secrets sealed. */
-export interface AcmeOrder extends AcmeTerms {
+export interface AcmeOrder extends AcmeOrderConfig {
   readonly dueAtMs: number;
   /** Whether the CA has issued a certificate for this order before. */
   readonly hasIssued: boolean;
@@ -125,7 +125,7 @@ async function pollUntilSettled<T extends { status: string }>(
     if (retryAtMs > deadlineMs)
       throw new OrderPendingError({
         kind: 'failed',
-        why: 'the CA has not completed the order yet',
+        reason: 'the CA has not completed the order yet',
         askAtMs: retryAtMs,
       });
     await sleep(retryAtMs - nowMs(), null, { signal });
@@ -167,7 +167,7 @@ function buildCsr(
 
 /** `current` is the certificate (PEM) to be replaced, if this CA issued it. */
 export type OrderByAcme = (
-  terms: AcmeTerms,
+  terms: AcmeOrderConfig,
   signal: AbortSignal,
   current: string | null,
 ) => Promise<ServerIdentity>;
@@ -210,7 +210,7 @@ export function createAcmeOrderer(ports: ConnectorPorts, openChallenges: OpenCha
 async function finaliseOrder(
   context: OrderContext,
   openChallenges: OpenChallenges,
-  terms: AcmeTerms,
+  terms: AcmeOrderConfig,
   current: string | null,
 ): Promise<FinalisedOrder> {
   const challenges = await openChallenges(terms);

@@ -36,7 +36,7 @@ export function isRenewalDue(models: ReadModels, server: string, nowMs: number):
   const { order, certificate } = models.sharedCertificates.get(server);
   if (!order) return false;
   if (order.attempts === 0 || order.dueAtMs <= nowMs) return true;
-  return order.failures === 0 && isKeyExposed(models, certificate) && !models.gateways.removedKeyIsKnown;
+  return order.failures === 0 && isKeyExposed(models, certificate) && !models.gateways.needsKeyRotation;
 }
 
 export const isAttemptRunning = ({ attempt }: SharedOrder, nowMs: number): boolean =>
@@ -90,11 +90,11 @@ export function createSharedRenewalJob(deps: SharedRenewalDeps): (signal: AbortS
   async function runAttempt(server: string, order: SharedOrder, signal: AbortSignal): Promise<void> {
     const { id, attempts } = order;
     const reason = `ordered from ${order.directory}`;
-    const hasBegun = await executeCommand(
+    const hasStarted = await executeCommand(
       { type: 'BeginAttempt', server, expected: { id, attempts }, gateway, at: nowMs() },
       reason,
     );
-    if (!hasBegun) return;
+    if (!hasStarted) return;
     const expected: OrderVersion = { id, attempts: attempts + 1 };
     try {
       const identity = await deps.orderCertificate(

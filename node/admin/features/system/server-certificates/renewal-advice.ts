@@ -5,7 +5,7 @@
 
 import { randomInt } from 'node:crypto';
 import { z } from 'zod';
-import type { AcmeTerms } from '#domain/admin/system/shared-certificates.ts';
+import type { AcmeOrderConfig } from '#domain/admin/system/shared-certificates.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -36,7 +36,7 @@ export function certificateId(pem: string): string | null {
 }
 
 /** Whether to renew the certificate `pem` now. The caller must then do so. Contacts the CA only a few times a day. */
-export type RenewalAdvice = (terms: AcmeTerms, pem: string) => Promise<boolean>;
+export type RenewalAdvice = (terms: AcmeOrderConfig, pem: string) => Promise<boolean>;
 
 interface Advice {
   readonly pem: string;
@@ -51,7 +51,10 @@ export function createRenewalAdvice(ports: ConnectorPorts & { readonly log: Log 
   const lastRenewedAtMs = new Map<string, number>();
   const windowFraction = randomInt(1000) / 1000; // §4.2: a random time in the window, which stays the same while the window does.
 
-  async function fetchAdvice({ directory: url, trust }: AcmeTerms, pem: string): Promise<Partial<Advice>> {
+  async function fetchAdvice(
+    { directory: url, trust }: AcmeOrderConfig,
+    pem: string,
+  ): Promise<Partial<Advice>> {
     const exchange = createHttpExchange(ports, { trust });
     const { renewalInfo } = await readDirectory(exchange, url);
     const id = certificateId(pem);

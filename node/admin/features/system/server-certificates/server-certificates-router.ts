@@ -5,12 +5,12 @@ import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { base64Input, SMALL_FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
-  read,
+  queryProcedure,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { SERVERS } from './server-certificates-types.ts';
@@ -21,20 +21,23 @@ const NAMES_MAX = 20;
 const server = z.enum(SERVERS);
 const shared = z.boolean().optional();
 const file = z.strictObject({ base64: base64Input(SMALL_FILE_BYTES_MAX) });
-const hostName = line(253).toLowerCase().refine(isHostName, FIELD_MESSAGES.hostWithoutWildcard);
+const hostName = singleLineString(253).toLowerCase().refine(isHostName, FIELD_MESSAGES.hostWithoutWildcard);
 const host = hostName.optional();
 
 export const serverCertificatesRouter = router({
-  list: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
-    ctx.services.serverCertificates.list(),
-  ),
+  list: queryProcedure({
+    access: 'system',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.serverCertificates.list()),
 
-  upload: change({
+  upload: mutationProcedure({
     access: 'system',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true, // Whoever has the server's key can read its traffic.
-    exposes: 'change-system',
+    sensitiveAction: 'change-system',
   })
     .input(
       z.strictObject({
@@ -49,11 +52,11 @@ export const serverCertificatesRouter = router({
     )
     .mutation(forwardTo((services) => services.serverCertificates.upload)),
 
-  useOwnAuthority: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+  useOwnAuthority: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ server, reason: optionalReason }))
     .mutation(forwardTo((services) => services.serverCertificates.useOwnAuthority)),
 
-  order: change({ access: 'system', scope: 'gateway', discloses: 'nothing', dangerous: true })
+  order: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing', dangerous: true })
     .input(
       z.strictObject({
         server,
@@ -66,7 +69,7 @@ export const serverCertificatesRouter = router({
         challengeAddress: z.union([z.ipv4(), z.ipv6()]).nullable().default(null),
         trusted: file.nullable().default(null),
         account: z
-          .strictObject({ id: line(200).min(1), key: line(500).min(1) })
+          .strictObject({ id: singleLineString(200).min(1), key: singleLineString(500).min(1) })
           .nullable()
           .default(null),
         agreesToTerms: z.literal(true, 'the CA requires you to accept its terms of service'),
@@ -77,16 +80,16 @@ export const serverCertificatesRouter = router({
       ctx.services.serverCertificates.order(request, actorFromContext(ctx, auditReason)),
     ),
 
-  stopOrdering: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
+  stopOrdering: mutationProcedure({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ server, shared, host, reason: optionalReason }))
     .mutation(forwardTo((services) => services.serverCertificates.stopOrdering)),
 
-  remove: change({
+  remove: mutationProcedure({
     access: 'system',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true, // A server without any certificate does not use TLS.
-    exposes: 'change-system',
+    sensitiveAction: 'change-system',
   })
     .input(z.strictObject({ server, shared: z.boolean(), host, reason: optionalReason }))
     .mutation(forwardTo((services) => services.serverCertificates.remove)),

@@ -3,7 +3,7 @@
 import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import {
-  type AcmeTerms,
+  type AcmeOrderConfig,
   HOST_SERVERS,
   hostKey,
   SHARED_CERTIFICATES_STREAM,
@@ -19,7 +19,7 @@ import {
   perform,
   type ServiceDeps,
   throwRefusal,
-  type Undated,
+  type WithOptionalTime,
 } from '#node/admin/server/api/service-deps.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { certificatePath, parsePemCertificates } from '#node/pki/tls/certificate-folder.ts';
@@ -74,7 +74,7 @@ const toAcmeSummary = ({
   contact,
   challengePort,
   dueAtMs,
-}: AcmeTerms & Pick<AcmeRow, 'dueAtMs'>) => ({ directory, names, contact, challengePort, dueAtMs });
+}: AcmeOrderConfig & Pick<AcmeRow, 'dueAtMs'>) => ({ directory, names, contact, challengePort, dueAtMs });
 
 function toSharedRow(
   { models, nowMs }: ServiceDeps,
@@ -214,9 +214,9 @@ function checkNames(deps: ServiceDeps, server: ServerName, certificate: X509Cert
 async function buildAcmeTerms(
   { keys }: ServiceDeps,
   request: AcmeRequest,
-  previous: AcmeTerms | null,
+  previous: AcmeOrderConfig | null,
   id: string,
-): Promise<AcmeTerms> {
+): Promise<AcmeOrderConfig> {
   const { trusted, account, directory, names, contact, challengePort, challengeAddress } = request;
   const sealSecret = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
   const trustedCas = trusted && readCertificateFile(Buffer.from(trusted.base64, 'base64'));
@@ -270,7 +270,7 @@ export function serverCertificatesService(
 ) {
   const { settings, layout, models, nowMs } = deps;
   const executeCommand = (
-    command: Undated<Parameters<typeof sharedCertificatesDecider.decide>[0]>,
+    command: WithOptionalTime<Parameters<typeof sharedCertificatesDecider.decide>[0]>,
     actor: Actor,
   ) => perform(deps, sharedCertificatesDecider, SHARED_CERTIFICATES_STREAM, command, actor);
   const getShared = (server: string) => models.sharedCertificates.get(server);
@@ -362,12 +362,12 @@ export function serverCertificatesService(
     },
     /**
      * Resolves once the order is saved; poll `list` for progress. The current certificate stays until the new one is issued.
-     * `planned` are settings that are about to enable the server.
+     * `plannedSettings` are settings that are about to enable the server.
      */
-    async order(request: AcmeRequest, actor: Actor, planned?: Settings): Promise<void> {
+    async order(request: AcmeRequest, actor: Actor, plannedSettings?: Settings): Promise<void> {
       const { server, host, directory, names } = request;
       if (host !== undefined) return orderForHost(request, host, actor);
-      requireServer(server, planned);
+      requireServer(server, plannedSettings);
       if (await shouldShare(deps, request, names)) {
         const previous = getShared(requireSharingServer(deps, server)).order ?? readAcmeOrder(layout, server);
         await executeCommand(

@@ -48,7 +48,7 @@ export function createSharedStatus(
   installer: SharedInstaller,
   hosts: Pick<HostInstaller, 'getState'>,
 ) {
-  const { settings, models, ledger, gateways, others } = deps;
+  const { settings, models, ledger, gateways, peerProxy } = deps;
   const buildOwnReport = (): Report =>
     Object.fromEntries([
       ...SHARED_CERTIFICATE_SERVERS.filter((server) => settings[server]).map((server) => [
@@ -94,7 +94,9 @@ export function createSharedStatus(
   return {
     /** This gateway first. */
     async reports(): Promise<GatewayReports> {
-      const responses = await gateways.queryAll((node) => sendRequest(others, node, SHARED_CERTIFICATES, {}));
+      const responses = await gateways.queryAll((node) =>
+        sendRequest(peerProxy, node, SHARED_CERTIFICATES, {}),
+      );
       const remote = responses.map(({ name, response }) => ({ name, report: response }));
       return [{ name: settings.node, report: buildOwnReport() }, ...remote];
     },

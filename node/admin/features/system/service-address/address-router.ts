@@ -2,41 +2,41 @@
 import { z } from 'zod';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
-  read,
+  queryProcedure,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 
 /** An omitted value stays as it is, and null restores the default. The settings' schema validates the values. */
 const requestSchema = z.strictObject({
-  name: line(253).nullish(),
-  addresses: z.array(line(50)).max(100).optional(),
-  interface: line(50).nullish(),
+  name: singleLineString(253).nullish(),
+  addresses: z.array(singleLineString(50)).max(100).optional(),
+  interface: singleLineString(50).nullish(),
   routerId: z.number().nullish(),
   priority: z.number().nullish(),
   /** Sets `interface` and `priority` for this gateway only. */
-  gateway: line(63).optional(),
+  gateway: singleLineString(63).optional(),
 });
 
 export type AddressRequest = z.infer<typeof requestSchema>;
 
-const readProcedure = read({
+const readProcedure = queryProcedure({
   access: 'cluster',
   roles: ['system-operator', 'network-operator'],
-  alsoIn: ['network'],
+  additionalAreas: ['network'],
   scope: 'gateway',
-  past: false,
+  supportsPastView: false,
   discloses: 'nothing',
 });
-const changeProcedure = change({
+const changeProcedure = mutationProcedure({
   access: 'network',
   scope: 'gateway',
   discloses: 'nothing',
   dangerous: true,
-  exposes: 'change-mail-flow',
+  sensitiveAction: 'change-mail-flow',
 });
 
 export const serviceAddressRouter = router({

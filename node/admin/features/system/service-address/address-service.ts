@@ -21,7 +21,7 @@ const providedEntries = ({ gateway: _, ...values }: AddressRequest): [string, un
   Object.entries(values).filter(([, value]) => value !== undefined);
 
 export function serviceAddressService(
-  { settings, models, address: monitor }: ServiceDeps & { readonly address: AddressMonitor },
+  { settings, models, addressMonitor: monitor }: ServiceDeps & { readonly addressMonitor: AddressMonitor },
   settingsApi: Pick<ReturnType<typeof settingsService>, 'state' | 'change'>,
 ) {
   /** Rejects a request that cannot work. */

@@ -41,7 +41,7 @@ export function gatewayWarnings({ name, report }: ReportRow, proposal: Proposal)
 
 /** `hostname` is this gateway's own name. */
 export function nameWarnings(
-  { signIn, authorities }: Pick<ReadModels, 'signIn' | 'authorities'>,
+  { signIn, cas }: Pick<ReadModels, 'signIn' | 'cas'>,
   name: string,
   hostname: string,
 ): AddressWarning[] {
@@ -51,7 +51,7 @@ export function nameWarnings(
   const operatorWithoutPasskey = signIn.findOperator(
     ({ passkeys }) => passkeys.length > 0 && !passkeys.some(({ origin }) => isServiceName(origin)),
   );
-  const crlUrl = [...authorities.authorities()]
+  const crlUrl = [...cas.listActive()]
     .map(({ facts }) => facts.crlUrl)
     .find((url) => urlHostname(url) === hostname.toLowerCase() && !isServiceName(url));
   const warning = (code: AddressWarning['code'], detail: string): AddressWarning => ({

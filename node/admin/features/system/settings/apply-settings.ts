@@ -46,7 +46,7 @@ export const formatRestartProblem = ({ failed }: RestartReport): string =>
 
 export function recordSharedSettings(
   deps: ServiceDeps,
-  change: Pick<ChangePlan, 'values' | 'revision'> & { readonly makesDefault: boolean },
+  change: Pick<ChangePlan, 'values' | 'revision'> & { readonly setAsDefault: boolean },
   actor: Actor,
 ): Promise<SharedSettings> {
   const command = { type: 'ChangeSharedSettings', gateway: deps.settings.node, ...change } as const;
@@ -97,7 +97,7 @@ export function createSettingsApplier(deps: ServiceDeps): SettingsApplier {
   async function writeFile(draft: SettingsDraft): Promise<SettingsOutcome> {
     withSettingsErrors(() => writeSettings(draft));
     const result = await supervisor.reload({ path: draft.file, text: draft.before });
-    if (result.kind === 'units') return { kind: 'written', problem: result.problem };
+    if (result.kind === 'unsupervised') return { kind: 'written', problem: result.problem };
     if (result.kind === 'refused') {
       withSettingsErrors(() => restorePreviousSettings(settings));
       return { kind: 'put-back', problem: result.problem };
@@ -139,7 +139,7 @@ export function createSettingsApplier(deps: ServiceDeps): SettingsApplier {
         if (values.length === 0) return changeFile(draft, actor);
         await recordSharedSettings(
           deps,
-          { values, revision, makesDefault: false },
+          { values, revision, setAsDefault: false },
           { ...actor, ...metaForStep(actor, 'shared') },
         );
         const outcome = await changeFile(draft, actor);

@@ -34,7 +34,7 @@ const SETTINGS_REPORT = definePeerRequest('settings', z.object({}), reportSchema
 
 interface ClusterSettingsDeps extends ServiceDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
-  readonly others: Pick<PeerProxyClient, 'adminRequest'>;
+  readonly peerProxy: Pick<PeerProxyClient, 'adminRequest'>;
 }
 
 function differenceAlert(differences: readonly GatewayDifference[]): Alert[] {
@@ -45,7 +45,7 @@ function differenceAlert(differences: readonly GatewayDifference[]): Alert[] {
 }
 
 export function createClusterSettings(deps: ClusterSettingsDeps, applier: SettingsApplier) {
-  const { settings, layout, cluster, others } = deps;
+  const { settings, layout, cluster, peerProxy } = deps;
   let differences: readonly GatewayDifference[] = [];
   const absentSinceMs = new Map<string, number>();
 
@@ -58,10 +58,10 @@ export function createClusterSettings(deps: ClusterSettingsDeps, applier: Settin
   async function loadOtherReports(): Promise<GatewayReport[]> {
     const view = await cluster.view();
     return Promise.all(
-      listOtherGateways(view).map(async ({ node, name, site, alive, reads }) => {
+      listOtherGateways(view).map(async ({ node, name, site, alive, maxLogFormat }) => {
         const isDown = isLongAbsent(node, view.quorum && !alive);
-        const shouldQuery = !isDown && reads >= SHARING_FORMAT;
-        const report = shouldQuery ? await sendRequest(others, node, SETTINGS_REPORT, {}) : null;
+        const shouldQuery = !isDown && maxLogFormat >= SHARING_FORMAT;
+        const report = shouldQuery ? await sendRequest(peerProxy, node, SETTINGS_REPORT, {}) : null;
         return { name, site, isDown, report };
       }),
     );

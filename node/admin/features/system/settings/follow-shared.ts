@@ -120,7 +120,7 @@ export function createSharedFollower(deps: SharedFollowerDeps) {
       path: layout.sharedSettings,
       text: formatSharedFile(markFailed('')),
     });
-    if (result.kind === 'units') restartAdvice = result.problem;
+    if (result.kind === 'unsupervised') restartAdvice = result.problem;
     else if (result.kind === 'refused') save(markFailed(result.problem));
   }
 

@@ -46,8 +46,8 @@ function parseRawSettings(text: string, shared: readonly SharedValue[]): Setting
 
 /** List indexes are dropped from the name, so that rows can be reordered. */
 const listFilePaths = (settings: Settings) =>
-  listPaths(settingsSchema, settings).map(({ entry, path }) => ({
-    name: entry.filter((step) => typeof step === 'string').join('.'),
+  listPaths(settingsSchema, settings).map(({ keyPath, path }) => ({
+    name: keyPath.filter((step) => typeof step === 'string').join('.'),
     path,
   }));
 

@@ -37,7 +37,7 @@ export function findSharingProblem({ name, value }: Omit<SharedValue, 'scope'>):
     name === 'send.routes'
       ? "Give the route only its user, and list the password under send.credentials in each gateway's sealgate.yaml"
       : "Set it in each gateway's sealgate.yaml";
-  return `${file.entry.join('.')}: a shared setting cannot name a file. ${advice}`;
+  return `${file.keyPath.join('.')}: a shared setting cannot name a file. ${advice}`;
 }
 
 interface SplitEntry {

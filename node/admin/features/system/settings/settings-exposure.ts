@@ -3,8 +3,8 @@
 import { parse } from 'yaml';
 import type { ApprovableAction } from '#domain/admin/approvals/approval-policy.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
-import { exposure } from '#node/admin/server/api/exposure.ts';
-import { isHarmless } from '#node/platform/config/declared-settings.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
+import { isExemptFromApproval } from '#node/platform/config/declared-settings.ts';
 import type { RequestedEntry } from './settings-types.ts';
 
 type Change = { readonly entries: readonly RequestedEntry[] };
@@ -29,8 +29,8 @@ function parseYamlOrText(yaml: string): unknown {
 }
 
 export const settingsExposure = (action: ApprovableAction) =>
-  exposure<Change>(action, {
-    when: ({ entries }) => entries.some(({ name }) => !isHarmless(name)),
+  defineExposure<Change>(action, {
+    when: ({ entries }) => entries.some(({ name }) => !isExemptFromApproval(name)),
     before: (change, services) => previewValues(change, services, 'before'),
     describe: async (change, services) => ({
       settings: change.entries.map(({ name }) => name).join(', '),

@@ -6,15 +6,15 @@
 import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { routePasswordRequest } from '#node/admin/features/system/host/system-types.ts';
-import { exposure } from '#node/admin/server/api/exposure.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
-  read,
+  queryProcedure,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import type { ManagingRole } from '#node/platform/config/editable.ts';
 import { settingsExposure } from './settings-exposure.ts';
@@ -36,7 +36,7 @@ const differing = z.enum(['cluster', 'site', 'gateway']).optional();
 const entries = z
   .array(
     z.strictObject({
-      name: line(100),
+      name: singleLineString(100),
       value: z.string().max(VALUE_CHARS_MAX).nullable(),
       scope: scope.optional(),
     }),
@@ -45,24 +45,24 @@ const entries = z
   .max(ENTRIES_MAX);
 
 const createChangeProcedure = (role: ManagingRole) =>
-  change({
+  mutationProcedure({
     access: role,
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    exposes: settingsExposure(role === 'network' ? 'change-mail-flow' : 'change-system'),
+    sensitiveAction: settingsExposure(role === 'network' ? 'change-mail-flow' : 'change-system'),
   })
-    .input(z.strictObject({ entries, version: line(64).optional(), reason: optionalReason }))
+    .input(z.strictObject({ entries, version: singleLineString(64).optional(), reason: optionalReason }))
     .mutation(({ ctx, input: { reason: auditReason, ...request } }) =>
       ctx.services.settings.change({ role, ...request }, actorFromContext(ctx, auditReason)),
     );
 
-const readProcedure = read({
+const readProcedure = queryProcedure({
   access: 'system',
   roles: ['network-operator', 'system-operator'],
-  alsoIn: ['network'],
+  additionalAreas: ['network'],
   scope: 'gateway',
-  past: false,
+  supportsPastView: false,
   discloses: 'nothing',
 });
 
@@ -76,29 +76,29 @@ export const settingsRouter = router({
     .input(z.strictObject({ differing }))
     .query(({ ctx, input }) => ctx.services.settings.sharePlan(input)),
   // It covers the entries of both roles.
-  share: change({
+  share: mutationProcedure({
     access: 'administrator',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    exposes: exposure<{ differing?: ShareTarget }>('change-system', {
+    sensitiveAction: defineExposure<{ differing?: ShareTarget }>('change-system', {
       approvalScope: async ({ differing }, { settings }) => ({
         differing,
         rows: (await settings.sharePlan({ differing })).rows,
       }),
-      mustRepeat: true,
+      requiresResubmit: true,
     }),
   })
     .input(z.strictObject({ differing, reason: optionalReason }))
     .mutation(forwardTo((services) => services.settings.share)),
   changeNetwork: createChangeProcedure('network'),
   changeSystem: createChangeProcedure('system'),
-  setRoutePassword: change({
+  setRoutePassword: mutationProcedure({
     access: 'network',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    exposes: 'change-mail-flow',
+    sensitiveAction: 'change-mail-flow',
   })
     .input(routePasswordRequest.extend({ reason: optionalReason }))
     .mutation(({ ctx, input: { reason: auditReason, ...request } }) =>

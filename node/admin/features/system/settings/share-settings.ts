@@ -48,13 +48,13 @@ export function createSettingsSharing(
     if (!isApplied(readSharedFile(settings.data), shared))
       throw new AdminRefusal('conflict', 'settings.sharedNotApplied');
     const isFirstToShare = !shared.isDefault || members.filter(({ role }) => role !== 'witness').length === 1;
-    const planned = withSettingsErrors(() => planShare(settings, shared, { differing, isFirstToShare }));
+    const shareDraft = withSettingsErrors(() => planShare(settings, shared, { differing, isFirstToShare }));
     const plan = {
       file: settingsFilePath(settings),
       isWritable: canWriteSettings(settings),
-      rows: planned.rows,
+      rows: shareDraft.rows,
     };
-    return { ...planned, plan, revision: shared.revision };
+    return { ...shareDraft, plan, revision: shared.revision };
   }
 
   const rewriteFile = (draft: SettingsDraft): Promise<SettingsOutcome> =>
@@ -77,7 +77,7 @@ export function createSettingsSharing(
   ): Promise<ShareResult> {
     const { plan, draft, values, revision } = await prepareShare(differing);
     const outcome = await applier.runExclusive(async () => {
-      const shared = await recordSharedSettings(deps, { values, revision, makesDefault: true }, actor);
+      const shared = await recordSharedSettings(deps, { values, revision, setAsDefault: true }, actor);
       // The file still overrides these values, so no process needs a restart yet.
       follower.save({ revision: shared.revision, values: shared.values });
       await onShared();
@@ -95,7 +95,7 @@ export function createSettingsSharing(
         isShareable(name) && !existing.some((value) => value.scope === scope && value.name === name),
     );
     const stepActor = { ...actor, ...metaForStep(actor, 'defaults') };
-    await recordSharedSettings(deps, { values, revision, makesDefault: false }, stepActor);
+    await recordSharedSettings(deps, { values, revision, setAsDefault: false }, stepActor);
   }
 
   /** Rejects until the ledger has reopened as a member that can make changes. */

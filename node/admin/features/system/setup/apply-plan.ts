@@ -30,7 +30,7 @@ import type { PreparedSetup } from './setup-plan.ts';
 
 export interface ApplyPlanDeps extends ServiceDeps {
   readonly applier: SettingsApplier;
-  readonly authority: Pick<CertificateAuthority, 'revoke'>;
+  readonly ca: Pick<CertificateAuthority, 'revoke'>;
   readonly users: Pick<UsersService, 'addDomain' | 'removeDomain' | 'setDomainLanguage'>;
   readonly policy: Pick<PolicyService, 'state' | 'saveDraft' | 'publish'>;
   readonly branding: Pick<ReturnType<typeof pdfService>, 'setTemplate'>;

@@ -17,7 +17,7 @@ const DNS_TIMEOUT_MS = 10_000; // A user is waiting.
 
 export interface CheckDeps {
   readonly settings: Settings;
-  readonly fetch: Pick<FetchPort, 'dnsRecords'>;
+  readonly fetch: Pick<FetchPort, 'resolveRecords'>;
 }
 
 const ownAddresses = (): string[] =>
@@ -31,7 +31,7 @@ async function lookUpRecords<T>(
   name: string,
   type: RecordType,
 ): Promise<T[] | Finding> {
-  const result = await fetch.dnsRecords({ name, type, timeoutMs: DNS_TIMEOUT_MS, fresh: true });
+  const result = await fetch.resolveRecords({ name, type, timeoutMs: DNS_TIMEOUT_MS, fresh: true });
   if (result.kind === 'ok') return result.records as T[];
   return result.kind === 'none' ? [] : createFinding('dns-silent', name, result.detail);
 }
@@ -130,15 +130,15 @@ export function findLoops(answers: Answers, settings: Settings): Finding[] {
 export async function checkAnswers(
   deps: CheckDeps,
   {
-    current: request,
+    request,
     allAnswers,
-    partner: testRecipient,
+    testRecipient,
     otherHostnames,
     httpPort,
   }: {
-    current: Answers;
+    request: Answers;
     allAnswers: Answers;
-    partner: string | null;
+    testRecipient: string | null;
     otherHostnames: readonly string[];
     httpPort: number;
   },

@@ -3,7 +3,7 @@
  * views still show it. Whatever an operator added stays, and so does every key of a domain that the gateway keeps.
  */
 
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import { pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import {
   accountStream,
@@ -34,7 +34,7 @@ export function findSampleUsers({ users }: ReadModels): string[] {
         !byOperator && link === undefined && !parseDomainKeysAddress(address),
     )
     .map(({ address }) => address)
-    .filter((address) => domainOf(address) === DEMO_DOMAIN);
+    .filter((address) => getDomain(address) === DEMO_DOMAIN);
 }
 
 const isAssigned = ({ keyAssignments }: ReadModels, key: string): boolean =>
@@ -70,7 +70,7 @@ export const hasDemoWebmailUrl = ({ webmail: { policy } }: ReadModels): boolean 
 export function findSampleAccounts(models: ReadModels, removedDomains: readonly string[]): WebmailAccount[] {
   const isDemoOnly = hasDemoWebmailUrl(models);
   return [...models.webmail.accounts()].filter(
-    ({ opened, sender }) => opened > 0 && (isDemoOnly || removedDomains.includes(domainOf(sender))),
+    ({ opened, sender }) => opened > 0 && (isDemoOnly || removedDomains.includes(getDomain(sender))),
   );
 }
 
@@ -86,7 +86,7 @@ export async function eraseAccounts(
 }
 
 interface SampleDeps extends ServiceDeps {
-  readonly authority: Pick<CertificateAuthority, 'revoke'>;
+  readonly ca: Pick<CertificateAuthority, 'revoke'>;
 }
 
 const eraseCertificate = (deps: ServiceDeps, sha256: string, actor: Actor) =>
@@ -124,7 +124,7 @@ async function removeUser(deps: SampleDeps, address: string, actor: Actor): Prom
   for (const { status, facts } of certificates.filter((certificate) => !retained.includes(certificate))) {
     const stepActor = metaForStep(actor, `revoke|${facts.sha256}`);
     if (status !== 'revoked')
-      await deps.authority.revoke(facts.sha256, 'cessationOfOperation', stepActor).catch(throwRefusal);
+      await deps.ca.revoke(facts.sha256, 'cessationOfOperation', stepActor).catch(throwRefusal);
     await eraseCertificate(deps, facts.sha256, actor);
   }
   for (const { facts } of [...models.ownKeys.all()]) {
@@ -134,13 +134,7 @@ async function removeUser(deps: SampleDeps, address: string, actor: Actor): Prom
       await eraseKey(deps, facts.keyId, actor);
   }
   await erasePdfPasswords(deps, (sender) => sender === address.toLowerCase(), actor);
-  await perform(
-    deps,
-    userDecider,
-    userStream(address),
-    { type: 'RemovePerson' },
-    metaForStep(actor, address),
-  );
+  await perform(deps, userDecider, userStream(address), { type: 'RemoveUser' }, metaForStep(actor, address));
 }
 
 /**
@@ -175,7 +169,7 @@ export async function removeSampleData(
   const { models } = deps;
   // A sender who never needed a key is not a user.
   const isSampleSender = (sender: string): boolean =>
-    domainOf(sender) === DEMO_DOMAIN &&
+    getDomain(sender) === DEMO_DOMAIN &&
     models.users.findDomain(sender) === null &&
     models.users.findEnrolled(sender) === null;
   await erasePdfPasswords(deps, isSampleSender, actor);

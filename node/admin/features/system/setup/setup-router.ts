@@ -6,58 +6,74 @@
 import { z } from 'zod';
 import { answersSchema } from '#domain/admin/setup/first-run.ts';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
-import { exposure } from '#node/admin/server/api/exposure.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
-  read,
+  queryProcedure,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 
-const address = line(320).regex(/^[\x21-\x7e]+$/, FIELD_MESSAGES.asciiAddress);
+const address = singleLineString(320).regex(/^[\x21-\x7e]+$/, FIELD_MESSAGES.asciiAddress);
 /** Whether to end demo mode. */
 const leaveTryOut = z.boolean().default(false);
 
 export const setupRouter = router({
-  state: read({ access: 'system', roles: [], scope: 'gateway', past: false, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.services.setup.state(),
-  ),
+  state: queryProcedure({
+    access: 'system',
+    roles: [],
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.setup.state()),
   /** Saves the answers of one step of the wizard. */
-  answer: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
+  answer: mutationProcedure({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ answers: answersSchema }))
     .mutation(({ ctx, input }) =>
       ctx.services.setup.answer(input.answers, actorFromContext(ctx, 'first run')),
     ),
-  decline: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
+  decline: mutationProcedure({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({}))
     .mutation(({ ctx }) => ctx.services.setup.decline(actorFromContext(ctx, 'first run'))),
-  check: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
+  check: mutationProcedure({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ answers: answersSchema, partner: address.optional() }))
     .mutation(({ ctx, input }) => ctx.services.setup.check(input)),
-  plan: read({ access: 'system', roles: [], scope: 'gateway', past: false, discloses: 'nothing' })
+  plan: queryProcedure({
+    access: 'system',
+    roles: [],
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  })
     .input(z.strictObject({ leaveTryOut }))
     .query(({ ctx, input }) => ctx.services.setup.plan(input)),
   /** Applies the plan. */
-  carryOut: change({
+  carryOut: mutationProcedure({
     access: 'system',
     roles: [],
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    exposes: exposure<{ leaveTryOut: boolean }>('change-system', {
+    sensitiveAction: defineExposure<{ leaveTryOut: boolean }>('change-system', {
       async approvalScope({ leaveTryOut }, { setup }) {
         const { findings: _, problems: __, ...plan } = await setup.plan({ leaveTryOut });
         return plan;
       },
-      mustRepeat: true,
+      requiresResubmit: true,
     }),
   })
     .input(z.strictObject({ leaveTryOut, reason: optionalReason }))
     .mutation(forwardTo((services) => services.setup.apply)),
-  sendTestMail: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing', costly: true })
+  sendTestMail: mutationProcedure({
+    access: 'system',
+    roles: [],
+    scope: 'gateway',
+    discloses: 'nothing',
+    expensive: true,
+  })
     .input(z.strictObject({ sender: address, recipient: address }))
     .mutation(({ ctx, input }) => ctx.services.setup.sendTestMail(input)),
 });

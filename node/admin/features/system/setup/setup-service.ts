@@ -118,11 +118,11 @@ export function setupService(deps: SetupDeps) {
       const gateways = await listKnownGateways(deps).catch(throwRefusal);
       const otherHostnames = uniqueHostnames(gateways.filter(({ name }) => name !== settings.node));
       return checkAnswers(deps, {
-        current: request,
+        request,
         allAnswers: withDefaults(mergedAnswers, settings, ports),
         httpPort: ports.http,
         otherHostnames,
-        partner: partner ? parseAddressInput(partner) : null,
+        testRecipient: partner ? parseAddressInput(partner) : null,
       });
     },
     plan: async ({ leaveTryOut }: { leaveTryOut: boolean }): Promise<SetupPlan> =>

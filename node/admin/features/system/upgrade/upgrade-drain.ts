@@ -20,7 +20,7 @@ import { readRunLevel } from '#node/platform/levels/run-level.ts';
 
 const RUN_LEVEL_DELAY_MS = 2000; // A run level takes effect within a second.
 
-export type UpgradeDrainDeps = ServiceDeps & { readonly others: Pick<PeerProxyClient, 'drain'> };
+export type UpgradeDrainDeps = ServiceDeps & { readonly peerProxy: Pick<PeerProxyClient, 'getDrainState'> };
 
 /** The actor for a gateway's upgrade steps, which are recorded with the operator's reason. */
 export function gatewayActor({ models }: ServiceDeps, node: string): Actor {
@@ -69,7 +69,7 @@ export function createDrainStep(deps: UpgradeDrainDeps, status: StatusService, n
     if (!isLeaving()) return { kind: 'failed', reason: 'an operator has cancelled its drain' };
     const abortReason = deps.models.gateways.departure?.givenUp;
     if (abortReason) return { kind: 'failed', reason: abortReason };
-    const state = await deps.others.drain(node);
+    const state = await deps.peerProxy.getDrainState(node);
     if (!state?.draining) return { kind: 'waiting', reason: 'it has not begun to hand over its messages' };
     return isDrained(state) ? DONE : { kind: 'in-progress', reason: `${state.left} messages are left` };
   }
@@ -98,7 +98,7 @@ export async function cancelUpgradeDeparture(deps: ServiceDeps, node: string, ac
   if (deps.models.gateways.departure?.node !== node || shouldStayDrained(deps.models.upgrade.last, node))
     return;
   if (!(await loadDepartureByOrigin(deps)).upgrade) return;
-  await perform(deps, clusterDecider, CLUSTER_STREAM, { type: 'CallOffDeparture', node }, actor);
+  await perform(deps, clusterDecider, CLUSTER_STREAM, { type: 'CancelDeparture', node }, actor);
 }
 
 /** Resumes accepting mail on this gateway, unless the upgrade still needs it drained. */

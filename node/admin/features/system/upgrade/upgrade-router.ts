@@ -7,7 +7,13 @@ import {
   readCluster,
   readClusterStatus,
 } from '#node/admin/features/system/cluster/cluster-procedures.ts';
-import { actorFromContext, change, forwardTo, optionalReason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorFromContext,
+  forwardTo,
+  mutationProcedure,
+  optionalReason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 
 /** deb-version(7), without an epoch. */
 const version = z.string().regex(/^\d[A-Za-z0-9.+~-]{0,63}$/, FIELD_MESSAGES.version);
@@ -20,12 +26,12 @@ export const upgradeRouter = router({
   plan: readCluster
     .input(z.strictObject({ version: version.optional(), withoutDrain }))
     .query(({ ctx, input }) => ctx.services.upgrade.plan(input)),
-  begin: change({
+  begin: mutationProcedure({
     access: 'cluster',
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true, // An upgrade cannot be undone.
-    exposes: 'change-system',
+    sensitiveAction: 'change-system',
   })
     .input(z.strictObject({ version, withoutDrain, minutes, reason: optionalReason }))
     .mutation(forwardTo((services) => services.upgrade.begin)),

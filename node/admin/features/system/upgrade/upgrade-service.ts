@@ -20,8 +20,14 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import { joinTexts, quotedText, type RefusalText } from '#node/admin/server/api/refusal-text.ts';
-import { perform, refusal, throwRefusal, type Undated } from '#node/admin/server/api/service-deps.ts';
 import {
+  perform,
+  refusal,
+  throwRefusal,
+  type WithOptionalTime,
+} from '#node/admin/server/api/service-deps.ts';
+import {
+  type ClusterSurvey,
   checkVersionAvailable,
   chooseDrainMode,
   describeObstacle,
@@ -29,8 +35,7 @@ import {
   getUpgradeOrder,
   listCommonVersions,
   listOutdatedGateways,
-  type Obstacle,
-  type Survey,
+  type UpgradeObstacle,
 } from '#node/host/upgrade/gateway-facts.ts';
 import type { Installer } from '#node/host/upgrade/installer.ts';
 import { UpgradeJob } from '#node/host/upgrade/upgrade-job.ts';
@@ -67,7 +72,7 @@ export interface UpgradePlan {
   /** Why the upgrade cannot start now, one sentence each. */
   readonly obstacles: readonly string[];
   /** The same obstacles as message codes. An obstacle without a code is given as English text. */
-  readonly obstacleCodes: readonly Obstacle[];
+  readonly obstacleCodes: readonly UpgradeObstacle[];
 }
 
 export interface UpgradeRow {
@@ -103,12 +108,12 @@ const PROGRESS_TIMEOUT_MS = 3000; // The other gateway responds from memory.
 
 const UPGRADE_PROGRESS = definePeerRequest('upgrade-turn', z.object({}), z.object({ waitsFor: z.string() }));
 
-export type Upgrades = ReturnType<typeof createUpgrades>;
+export type Upgrades = ReturnType<typeof createUpgradeManager>;
 
 type UpgradeDeps = SurveyDeps & UpgradeDrainDeps;
 
-export function createUpgrades(deps: UpgradeDeps, status: StatusService, installer: Installer) {
-  const { models, cluster, others, settings } = deps;
+export function createUpgradeManager(deps: UpgradeDeps, status: StatusService, installer: Installer) {
+  const { models, cluster, peerProxy, settings } = deps;
   const { loadOwnFacts, ...checks } = createUpgradeSurvey(deps, status, installer);
   const job = new UpgradeJob();
   let localNode: string | undefined;
@@ -116,12 +121,12 @@ export function createUpgrades(deps: UpgradeDeps, status: StatusService, install
   /** Resolves to null if the gateway does not respond. */
   async function fetchWaitReason(node: string): Promise<string | null> {
     if (node === (await cluster.view()).self) return job.waitsFor;
-    const response = await sendRequest(others, node, UPGRADE_PROGRESS, {}, PROGRESS_TIMEOUT_MS);
+    const response = await sendRequest(peerProxy, node, UPGRADE_PROGRESS, {}, PROGRESS_TIMEOUT_MS);
     return response?.waitsFor ?? null;
   }
 
   return {
-    service: upgradeService(deps, checks.survey, fetchWaitReason),
+    service: upgradeService(deps, checks.surveyCluster, fetchWaitReason),
     peerHandlers: [
       peerHandler(UPGRADE_FACTS, loadOwnFacts),
       peerHandler(UPGRADE_PROGRESS, () => ({ waitsFor: job.waitsFor })),
@@ -151,7 +156,7 @@ export function createUpgrades(deps: UpgradeDeps, status: StatusService, install
 
 async function executeCommand(
   deps: UpgradeDeps,
-  command: Undated<UpgradeCommand>,
+  command: WithOptionalTime<UpgradeCommand>,
   actor: Actor,
 ): Promise<void> {
   await perform(deps, upgradeDecider, UPGRADE_STREAM, command, actor);
@@ -161,7 +166,7 @@ export type UpgradeService = ReturnType<typeof upgradeService>;
 
 function upgradeService(
   deps: UpgradeDeps,
-  survey: () => Promise<Survey>,
+  survey: () => Promise<ClusterSurvey>,
   fetchWaitReason: (node: string) => Promise<string | null>,
 ) {
   const { models, cluster } = deps;
@@ -218,7 +223,7 @@ function upgradeService(
      * mail again.
      */
     async cancel(actor: Actor) {
-      await executeCommand(deps, { type: 'CallOffUpgrade' }, actor);
+      await executeCommand(deps, { type: 'CancelUpgrade' }, actor);
       // A gateway normally ends its own drain. One that is down cannot, which would block draining any other.
       const { departure } = models.gateways;
       const stepActor = { ...actor, requestId: `${actor.requestId}/stay` };
@@ -227,12 +232,16 @@ function upgradeService(
   };
 }
 
-const toRefusalText = (obstacle: Obstacle): RefusalText =>
+const toRefusalText = (obstacle: UpgradeObstacle): RefusalText =>
   typeof obstacle === 'string'
     ? quotedText(obstacle)
     : { message: describeObstacle(obstacle), messageCode: obstacle };
 
-function buildPlan(survey: Survey, requestedVersion: string | undefined, withoutDrain: boolean): UpgradePlan {
+function buildPlan(
+  survey: ClusterSurvey,
+  requestedVersion: string | undefined,
+  withoutDrain: boolean,
+): UpgradePlan {
   const { members } = survey;
   const offers = listCommonVersions(survey);
   const version = requestedVersion ?? offers.at(-1) ?? '';

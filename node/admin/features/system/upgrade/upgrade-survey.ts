@@ -13,10 +13,10 @@ import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { type ObservedMember, toObservedMembers } from '#node/cluster/membership/member/observed-cluster.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import {
+  type ClusterSurvey,
   type GatewayFacts,
   gatewayFactsSchema,
   obstacle,
-  type Survey,
 } from '#node/host/upgrade/gateway-facts.ts';
 import type { Installer } from '#node/host/upgrade/installer.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
@@ -29,12 +29,12 @@ export const UPGRADE_FACTS = definePeerRequest('upgrade-facts', z.object({}), ga
 
 export interface SurveyDeps extends ServiceDeps {
   readonly cluster: Pick<ClusterClient, 'view' | 'details'>;
-  readonly others: Pick<PeerProxyClient, 'adminRequest'>;
+  readonly peerProxy: Pick<PeerProxyClient, 'adminRequest'>;
 }
 
 /** Its methods reject with the ledger's errors. */
 export function createUpgradeSurvey(deps: SurveyDeps, statusService: StatusService, installer: Installer) {
-  const { cluster, ledger, others, settings } = deps;
+  const { cluster, ledger, peerProxy, settings } = deps;
 
   async function readCluster() {
     const [view, { etcdMembers, settling }, log] = await Promise.all([
@@ -42,7 +42,7 @@ export function createUpgradeSurvey(deps: SurveyDeps, statusService: StatusServi
       cluster.details(),
       ledger.status(),
     ]);
-    return { view, settling, members: toObservedMembers({ view, log, engine: etcdMembers }) };
+    return { view, settling, members: toObservedMembers({ view, log, etcdMembers }) };
   }
 
   async function findHealthProblem(status: GatewayStatus): Promise<string> {
@@ -77,7 +77,7 @@ export function createUpgradeSurvey(deps: SurveyDeps, statusService: StatusServi
   }
 
   const fetchFacts = (node: string): Promise<GatewayFacts | null> =>
-    sendRequest(others, node, UPGRADE_FACTS, {}, FACTS_TIMEOUT_MS);
+    sendRequest(peerProxy, node, UPGRADE_FACTS, {}, FACTS_TIMEOUT_MS);
 
   return {
     loadOwnFacts,
@@ -88,7 +88,7 @@ export function createUpgradeSurvey(deps: SurveyDeps, statusService: StatusServi
       if (isReady(status)) return '';
       return ['it accepts no mail', ...allAlerts(status, Date.now()).map(({ code }) => code)].join(', ');
     },
-    async survey(): Promise<Survey> {
+    async surveyCluster(): Promise<ClusterSurvey> {
       const { view, settling, members } = await readCluster();
       const surveyed = members.map(async ({ node, name, role, alive }) => {
         const isQueried = role !== 'witness' && alive !== false;

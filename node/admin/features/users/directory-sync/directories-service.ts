@@ -107,7 +107,7 @@ export function directoriesService(deps: Deps) {
           condition,
           isStale: isStale(directory, nowMs()),
           seats: seats.get(directoryKey(name)) ?? 0,
-          readAtMs: deps.past ? null : readScheduler.lastReadAtMs(name),
+          readAtMs: deps.pastView ? null : readScheduler.lastReadAtMs(name),
         };
       });
     },

@@ -12,7 +12,7 @@ import type { ListEntry } from '#domain/users/list-entry.ts';
 import { keyStrength } from '#node/formats/crypto/cms/key-strength.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { findOwnKey } from '#node/pki/ca/certified-keys.ts';
 import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import type { DirectoryEntry } from '#node/platform/fetch/port.ts';
@@ -26,7 +26,7 @@ const VALUE_BYTES_MAX = 64 * 1024; // A signed message with a chain of post-quan
 const CERTIFICATE_BYTES_MAX = 16 * 1024; // The event log keeps it forever.
 const VALUES_MAX = 50; // Per attribute; one certificate a year for a whole career.
 
-type Models = Pick<ReadModels, 'authorities' | 'certificates' | 'ownKeys' | 'users'>;
+type Models = Pick<ReadModels, 'cas' | 'certificates' | 'ownKeys' | 'users'>;
 
 export interface CertificateSources {
   readonly models: Models;
@@ -67,7 +67,7 @@ export function planClientCertificates(sources: CertificateSources): ClientCerti
   const newCertificates = new Map<string, CertificateDetails>();
   const skipped: SkippedCertificate[] = [];
   // Previously accepted certificates need no new check, unless a CA may have been distrusted or revoked since.
-  const alreadyChecked = models.certificates.authorities().some(isDistrustedOrRevoked) ? null : before;
+  const alreadyChecked = models.certificates.listCas().some(isDistrustedOrRevoked) ? null : before;
   for (const [address, { own: entries, shared }] of entriesByUser(sources)) {
     for (const { name, entry } of shared) {
       const listed = extractCertificates(models, [entry], []);
@@ -184,7 +184,7 @@ function extractCertificates(
     const parsedCertificates = parseCertificates(value);
     if (parsedCertificates.length === 0) byFingerprint.set(id, null);
     for (const parsed of parsedCertificates)
-      byFingerprint.set(parsed.sha256, { facts: toCertificateFacts(parsed, null), parsed });
+      byFingerprint.set(parsed.sha256, { facts: toCertificateDetails(parsed, null), parsed });
   }
   return [...byFingerprint.values()];
 }
@@ -214,7 +214,7 @@ function findSkipReason(
   if (facts.notAfter < atMs) return 'expired';
   if (isDistrustedOrRevoked(models.certificates.get(facts.sha256))) return 'distrusted';
   if (parsed === null) return null;
-  if (parsed.publicKey === null || keyStrength(parsed.publicKey).strength !== 'fine') return 'weak-key';
+  if (parsed.publicKey === null || keyStrength(parsed.publicKey).strength !== 'strong') return 'weak-key';
   const issuers = getKnownIssuerChain(models, parsed);
   if (issuers.some(({ sha256 }) => isDistrustedOrRevoked(models.certificates.get(sha256))))
     return 'distrusted';

@@ -23,7 +23,7 @@ import {
 } from './read-entries.ts';
 
 export type PublishingDeps = ServiceDeps &
-  DirectoryReadPorts & { readonly fetch: Pick<FetchPort, 'changeDirectory'> };
+  DirectoryReadPorts & { readonly fetch: Pick<FetchPort, 'modifyDirectory'> };
 
 export interface PublishingPlan extends CertificatesPlan {
   readonly settings: DirectorySettings;

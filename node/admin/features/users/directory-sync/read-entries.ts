@@ -10,7 +10,7 @@ import {
   searchCertificates,
   searchServer,
 } from '#node/admin/features/users/directory/read-server.ts';
-import { openPassword } from '#node/admin/server/api/server-passwords.ts';
+import { unsealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { isAccessDenied } from '#node/mail/protect/directory/ldap-lookup.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { extractDomainDn } from '#node/platform/fetch/directory-base.ts';
@@ -139,7 +139,7 @@ async function readFromCloud(
   cloud: CloudDirectory,
   settings: DirectorySettings,
 ): Promise<ReadResult> {
-  const secret = await openPassword(ports.keys, cloud.secret);
+  const secret = await unsealPassword(ports.keys, cloud.secret);
   const contents = await readCloud(ports, { ...cloud, secret }, settings);
   if (contents instanceof CloudFailure) {
     const { message: detail, retryAtMs } = contents;
@@ -291,5 +291,5 @@ export async function resolveBindUser(
   { keys }: Pick<DirectoryReadPorts, 'keys'>,
   { user }: DirectorySettings,
 ): Promise<ServerRequest['user']> {
-  return user && { dn: user.dn, password: await openPassword(keys, user.password) };
+  return user && { dn: user.dn, password: await unsealPassword(keys, user.password) };
 }

@@ -75,7 +75,7 @@ function buildDrafts(
     decide(userDecider, userStream(address), users.getState(addressKey(address)), ...commands);
   const { address } = change;
   if (change.kind === 'retire') {
-    decideForUser(address, { type: 'RetirePerson', directory, now: null, at });
+    decideForUser(address, { type: 'RetireUser', directory, now: null, at });
     return drafts;
   }
   const { id, name } = change.account;
@@ -90,15 +90,15 @@ function buildDrafts(
   if (change.kind !== 'rename' || !change.isManagedElsewhere)
     decideForUser(
       address,
-      ...(isHeldByOther ? [{ type: 'RetirePerson', directory, now: null, at } as const] : []),
+      ...(isHeldByOther ? [{ type: 'RetireUser', directory, now: null, at } as const] : []),
       { type: 'EnrolPerson', address: addressKey(address), name, language, link, at },
-      { type: 'LinkPerson', link, at },
-      ...(name === '' ? [] : [{ type: 'ChangePerson', name, language, at } as const]),
+      { type: 'LinkUser', link, at },
+      ...(name === '' ? [] : [{ type: 'UpdateUser', name, language, at } as const]),
     );
   if (change.kind === 'rename') {
     // Someone else may have the address by now.
     if (linkedAccountId(change.before) === id)
-      decideForUser(change.before, { type: 'RetirePerson', directory, now: addressKey(address), at });
+      decideForUser(change.before, { type: 'RetireUser', directory, now: addressKey(address), at });
     const target = addressKey(address);
     const assignCommands = listInheritedKeys(models, change.before).map((key) =>
       assignKeyCommand(target, key, at),

@@ -32,7 +32,7 @@ import {
   refusal,
   type ServiceDeps,
   throwRefusal,
-  type Undated,
+  type WithOptionalTime,
 } from '#node/admin/server/api/service-deps.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
 import { shrinkHeap } from '#node/platform/runtime/collect-garbage.ts';
@@ -122,7 +122,7 @@ async function importList(
   ) {
     const isLast = offset + ENTRIES_PER_APPEND >= upserts.length;
     const command = {
-      type: 'ImportPeopleList' as const,
+      type: 'ImportUserList' as const,
       list,
       kind,
       version,
@@ -161,7 +161,7 @@ export async function recordCondition(
 /** Each command of a request needs its own request ID. */
 export async function sendDirectoryCommand(
   deps: ServiceDeps,
-  command: Undated<DirectoriesCommand>,
+  command: WithOptionalTime<DirectoriesCommand>,
   actor: Actor,
 ): Promise<void> {
   await perform(deps, directoriesDecider, DIRECTORIES_STREAM, command, metaForStep(actor, command.type));

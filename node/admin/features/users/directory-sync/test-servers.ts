@@ -4,7 +4,7 @@ import { commonName, parseCellAddresses } from '#domain/users/cell-values.ts';
 import { type CloudDirectory, cloudLabel } from '#domain/users/cloud-directory.ts';
 import type { DirectorySettings } from '#domain/users/directories.ts';
 import { isCertificateFailure, searchServer } from '#node/admin/features/users/directory/read-server.ts';
-import { openPassword } from '#node/admin/server/api/server-passwords.ts';
+import { unsealPassword } from '#node/admin/server/api/server-passwords.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
 import { isDisabled, STATE_ATTRIBUTES } from './accounts.ts';
 import { CloudFailure } from './cloud/cloud-api.ts';
@@ -71,7 +71,7 @@ async function testCloud(
   cloud: CloudDirectory,
   settings: DirectorySettings,
 ): Promise<DirectoryTest> {
-  const secret = await openPassword(ports.keys, cloud.secret);
+  const secret = await unsealPassword(ports.keys, cloud.secret);
   const contents = await readCloud(ports, { ...cloud, secret }, { ...settings, sampleSize: SAMPLE_SIZE });
   const server = cloudLabel(cloud);
   if (contents instanceof CloudFailure) {

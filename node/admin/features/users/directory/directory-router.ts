@@ -5,17 +5,17 @@ import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { referralServersSchema } from '#domain/users/directories.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { exposure } from '#node/admin/server/api/exposure.ts';
+import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { listFileInput } from '#node/admin/server/api/file-input.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
-  read,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { describeImport } from './describe-import.ts';
 import { ENCODINGS } from './import-types.ts';
@@ -23,7 +23,7 @@ import { fileDigest } from './open-table.ts';
 
 const VALUES_MAX = 500; // Suggested while typing.
 
-const listName = line(60).regex(/^[^/]*$/, FIELD_MESSAGES.nameWithoutSlash);
+const listName = singleLineString(60).regex(/^[^/]*$/, FIELD_MESSAGES.nameWithoutSlash);
 
 const fileInput = z.strictObject({
   /** CSV, xlsx or LDIF, optionally gzipped. */
@@ -31,13 +31,13 @@ const fileInput = z.strictObject({
   list: listName.default(''),
   isPartial: z.boolean().default(false),
   encoding: z.enum(ENCODINGS).nullable().default(null),
-  columns: z.array(line(200)).max(100).default([]),
+  columns: z.array(singleLineString(200)).max(100).default([]),
   /** What to read a column as, by its header or its position, such as `#3`. */
   mapping: z
-    .record(line(200), line(200))
+    .record(singleLineString(200), singleLineString(200))
     .refine((mapping) => Object.keys(mapping).length <= 1000, FIELD_MESSAGES.tooManyColumns)
     .default({}),
-  sheet: line(100).nullable().default(null),
+  sheet: singleLineString(100).nullable().default(null),
   seats: z.boolean().default(false),
   /** Whether to keep aliases, groups and attributes in a list that rules can use. */
   forRules: z.boolean().default(true),
@@ -45,15 +45,15 @@ const fileInput = z.strictObject({
 });
 
 const directoryServer = z.strictObject({
-  server: line(500).regex(/^ldaps?:\/\/[^\s/?#@]+\/?$/, FIELD_MESSAGES.ldapsServer),
+  server: singleLineString(500).regex(/^ldaps?:\/\/[^\s/?#@]+\/?$/, FIELD_MESSAGES.ldapsServer),
   startTls: z.boolean().default(false),
   authority: z.string().max(100_000).nullable().default(null),
   user: z
-    .strictObject({ dn: line(500).min(1), password: z.string().max(1000) })
+    .strictObject({ dn: singleLineString(500).min(1), password: z.string().max(1000) })
     .nullable()
     .default(null),
-  base: line(500).default(''),
-  filter: line(1000).default(''),
+  base: singleLineString(500).default(''),
+  filter: singleLineString(1000).default(''),
 });
 
 const certificatesInput = directoryServer.extend({ alsoSmime: z.boolean().default(false) });
@@ -64,12 +64,12 @@ const toImportRequest = ({ base64, ...rest }: z.infer<typeof fileInput>) => ({
 });
 
 /** A query about users that the rule editor needs too. */
-const ruleEditorProcedure = read({
+const ruleEditorProcedure = queryProcedure({
   access: 'people',
   roles: ['user-operator', 'policy-operator'],
-  alsoIn: ['rules'],
+  additionalAreas: ['rules'],
   scope: 'gateway',
-  past: true,
+  supportsPastView: true,
   discloses: 'nothing',
 });
 
@@ -77,12 +77,12 @@ export const directoryRouter = router({
   lists: ruleEditorProcedure.query(({ ctx }) => ctx.services.directory.lists()),
 
   /** The groups and attributes available to rules. */
-  names: read({
+  names: queryProcedure({
     access: 'people',
     roles: ['user-operator', 'policy-operator'],
-    alsoIn: ['rules'],
+    additionalAreas: ['rules'],
     scope: 'organisation',
-    past: true,
+    supportsPastView: true,
     discloses: 'nothing',
   }).query(async ({ ctx }) => {
     const { groups, attributes } = await ctx.services.directory.names();
@@ -96,20 +96,20 @@ export const directoryRouter = router({
 
   /** A user's groups and attributes, as the rules see them. */
   about: ruleEditorProcedure
-    .input(z.strictObject({ address: line(320) }))
+    .input(z.strictObject({ address: singleLineString(320) }))
     .query(({ ctx, input }) => ctx.services.directory.about(input)),
 
   /** Like `about`, with the source of each fact. */
   person: ruleEditorProcedure
-    .input(z.strictObject({ address: line(320) }))
-    .query(({ ctx, input }) => ctx.services.directory.person(input)),
+    .input(z.strictObject({ address: singleLineString(320) }))
+    .query(({ ctx, input }) => ctx.services.directory.getUser(input)),
 
   /** Changes nothing and does not store the credentials. Returns a gzipped file for `preview` and `import`. */
-  read: change({ access: 'people', scope: 'gateway', discloses: 'nothing', costly: true })
+  read: mutationProcedure({ access: 'people', scope: 'gateway', discloses: 'nothing', expensive: true })
     .input(
       directoryServer.extend({
         what: z.enum(['people', 'groups']).default('people'),
-        columns: z.array(line(100)).max(100).default([]),
+        columns: z.array(singleLineString(100)).max(100).default([]),
         follow: referralServersSchema,
       }),
     )
@@ -119,16 +119,22 @@ export const directoryRouter = router({
     }),
 
   /** Changes nothing. */
-  preview: read({ access: 'people', scope: 'organisation', past: false, discloses: 'nothing', costly: true })
+  preview: queryProcedure({
+    access: 'people',
+    scope: 'organisation',
+    supportsPastView: false,
+    discloses: 'nothing',
+    expensive: true,
+  })
     .input(fileInput)
     .mutation(({ ctx, input }) => ctx.services.directory.preview(toImportRequest(input))),
 
-  import: change({
+  import: mutationProcedure({
     access: 'people',
     scope: 'organisation',
     discloses: 'nothing',
-    costly: true,
-    exposes: exposure<z.infer<typeof fileInput> & { confirmed: boolean }>('change-directory', {
+    expensive: true,
+    sensitiveAction: defineExposure<z.infer<typeof fileInput> & { confirmed: boolean }>('change-directory', {
       when: ({ forRules }) => forRules,
       // The admin UI and the CLI compress differently, and ask for different rows in the result.
       approvalScope: async ({ base64, list, isPartial, encoding, columns, mapping, sheet, seats }) => ({
@@ -160,29 +166,39 @@ export const directoryRouter = router({
       );
     }),
 
-  remove: change({ access: 'people', scope: 'gateway', discloses: 'nothing', exposes: 'change-directory' })
+  remove: mutationProcedure({
+    access: 'people',
+    scope: 'gateway',
+    discloses: 'nothing',
+    sensitiveAction: 'change-directory',
+  })
     .input(z.strictObject({ list: listName.min(1), reason }))
     .mutation(forwardTo((services) => services.directory.remove)),
 
   /** Changes nothing. */
-  certificates: change({ access: 'people', scope: 'gateway', discloses: 'nothing', costly: true })
+  certificates: mutationProcedure({
+    access: 'people',
+    scope: 'gateway',
+    discloses: 'nothing',
+    expensive: true,
+  })
     .input(certificatesInput)
     .mutation(({ ctx, input }) => ctx.services.directory.certificates(input)),
 
-  writeCertificates: change({
+  writeCertificates: mutationProcedure({
     access: 'people',
     scope: 'gateway',
     discloses: { recordedAs: 'DirectoryCertificatesWritten' },
-    costly: true,
+    expensive: true,
   })
     .input(certificatesInput.extend({ reason: optionalReason }))
     .mutation(forwardTo((services) => services.directory.writeCertificates)),
 
-  seats: read({
+  seats: queryProcedure({
     access: 'people',
     roles: ['user-operator', 'system-operator'],
     scope: 'gateway',
-    past: true,
+    supportsPastView: true,
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.directory.seats()),
 });

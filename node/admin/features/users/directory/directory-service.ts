@@ -21,13 +21,13 @@ export type DirectoryService = ReturnType<typeof directoryService>;
 
 export function directoryService(
   deps: ServiceDeps & {
-    readonly fetch: Pick<FetchPort, 'searchDirectory' | 'changeDirectory'>;
+    readonly fetch: Pick<FetchPort, 'searchDirectory' | 'modifyDirectory'>;
     readonly directoryCache: DirectoryCache;
   },
 ) {
   const { directory, users, keyAssignments } = deps.models;
   // Live directory lookups are not in the event log, so a past view has only the imported lists.
-  const cache: DirectoryCache = deps.past
+  const cache: DirectoryCache = deps.pastView
     ? {
         prefetch: async () => {},
         listFactsByDirectory: () => [],
@@ -50,7 +50,7 @@ export function directoryService(
     about: async ({ address }: { address: string }): Promise<UserFacts> =>
       cache.getUserFacts(parseAddressInput(address)),
     /** Like `about`, with the source of each fact. On-demand directories are queried now. */
-    async person({ address: input }: { address: string }): Promise<UserView> {
+    async getUser({ address: input }: { address: string }): Promise<UserView> {
       const address = parseAddressInput(input);
       await cache.prefetch([address]);
       const names = keyAssignments.listAddressVariants(address);
@@ -72,9 +72,9 @@ export function directoryService(
     import: (
       { confirmed, ...request }: ScopedImportRequest & { confirmed: boolean },
       actor: Actor,
-    ): Promise<FileImport> => importFile(deps, request, { by: actor, confirmed }),
+    ): Promise<FileImport> => importFile(deps, request, { actor, confirmed }),
     async remove({ list }: { list: string }, actor: Actor) {
-      await perform(deps, userListDecider, userListStream(list), { type: 'RemovePeopleList' }, actor);
+      await perform(deps, userListDecider, userListStream(list), { type: 'RemoveUserList' }, actor);
     },
     /** Previews which of our users' certificates the directory lacks. Changes nothing. */
     certificates: (request: CertificatesRequest) => previewCertificates(deps, request, Date.now()),

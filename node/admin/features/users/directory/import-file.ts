@@ -50,23 +50,25 @@ export async function importFile(
   try {
     await recordList(deps, plan, progress);
     const hasSeats = request.seats && plan.preview.kind === 'people';
-    const assignSeat = hasSeats ? createSeatAssigner(deps, isInScope, commit?.by ?? null) : null;
+    const assignSeat = hasSeats ? createSeatAssigner(deps, isInScope, commit?.actor ?? null) : null;
     const seats = Object.fromEntries(SEAT_OUTCOMES.map((seat) => [seat, 0])) as Record<SeatOutcome, number>;
     const rows: ImportRow[] = [];
     let rowCount = 0;
-    const processRow = async (planned: PlannedRow): Promise<ImportRow> => {
-      const { line, address, name, outcome } = planned;
+    const processRow = async (plannedRow: PlannedRow): Promise<ImportRow> => {
+      const { line, address, name, outcome } = plannedRow;
       const isListedAgain = outcome === 'new' && isErased(deps.models, address);
-      const { seat = null, note: seatNote } = (await assignSeat?.(planned)) ?? {};
+      const { seat = null, note: seatNote } = (await assignSeat?.(plannedRow)) ?? {};
       if (seat) seats[seat] += 1;
       if (commit && seat === 'added') progress.hasWritten = true;
-      const note = [seatNote, isListedAgain && RELISTED_NOTE, planned.note].filter(Boolean).join(' ');
+      const note = [seatNote, isListedAgain && RELISTED_NOTE, plannedRow.note].filter(Boolean).join(' ');
       return { line, address, name, outcome, seat, note };
     };
     for (const page of plan.pages) {
-      const planned = JSON.parse(inflateRawSync(page).toString()) as PlannedRow[];
-      for (let offset = 0; offset < planned.length; offset += CONCURRENCY) {
-        for (const row of await Promise.all(planned.slice(offset, offset + CONCURRENCY).map(processRow))) {
+      const plannedRows = JSON.parse(inflateRawSync(page).toString()) as PlannedRow[];
+      for (let offset = 0; offset < plannedRows.length; offset += CONCURRENCY) {
+        for (const row of await Promise.all(
+          plannedRows.slice(offset, offset + CONCURRENCY).map(processRow),
+        )) {
           rowCount += 1;
           if (request.allRows || rowCount <= FIRST_ROWS || describeRowProblem(row) !== '') rows.push(row);
         }
@@ -135,7 +137,7 @@ function createSeatAssigner(
     const isRename =
       user.status === 'enrolled' && !user.link && isGarbledName(user.name) && isUsableName(name);
     const command: UserCommand = isRename
-      ? { type: 'ChangePerson', name, language: user.language, at: atMs }
+      ? { type: 'UpdateUser', name, language: user.language, at: atMs }
       : { type: 'EnrolPerson', address, name, language: domain.settings.language, at: atMs };
     const predicted = userDecider.decide(command, user);
     if (predicted.kind !== 'refused') seen.add(address);

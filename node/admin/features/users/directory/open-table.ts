@@ -59,7 +59,7 @@ export async function openTable(
   }
   const common = { sheets: [], sheet: null, encoding: () => decoded };
   if (!isLdif(await firstItem(decodeBlocks(), '')))
-    return { ...common, format: 'csv', rows: () => parseRows(createCsvReader({ skipsSpaces: true })) };
+    return { ...common, format: 'csv', rows: () => parseRows(createCsvReader({ skipLeadingSpaces: true })) };
   // The columns are known only after the last entry.
   const titles: string[] = [];
   for await (const _ of parseRows(createLdifReader(titles, warn))) {

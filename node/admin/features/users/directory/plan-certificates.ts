@@ -48,9 +48,9 @@ export function planCertificates(
     const users = entryAddresses(entry).flatMap((address) => models.users.findEnrolled(address) ?? []);
     for (const { address } of users) matched.add(address.toLowerCase());
     const current = users.flatMap(({ address }) => encryptionCertificate(models, address, atMs) ?? []);
-    const planned = planEntry(models, entry, current, alsoSmime, atMs);
+    const entryPlan = planEntry(models, entry, current, alsoSmime, atMs);
     const name = users[0]?.address ?? entry.dn;
-    if (planned) entries.push({ name, ...planned });
+    if (entryPlan) entries.push({ name, ...entryPlan });
     const foreignBundles = (entry.attributes.usersmimecertificate ?? []).filter(
       (file) => !isGatewayCertificate(models, leafFingerprint(file), null),
     );

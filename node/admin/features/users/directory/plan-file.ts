@@ -26,7 +26,7 @@ import type { ParsedRow } from './read-users.ts';
 export interface FileJob {
   readonly request: ImportRequest;
   /** Null for a preview. `confirmed` means that the operator has reviewed the preview's warnings. */
-  readonly commit: { readonly by: Actor; readonly confirmed: boolean } | null;
+  readonly commit: { readonly actor: Actor; readonly confirmed: boolean } | null;
   /** By key, without their entries. */
   readonly lists: readonly (readonly [string, Omit<ImportedList, 'entries' | 'holders'>])[];
   readonly ruleSets: readonly PublishedRules[];
@@ -72,15 +72,15 @@ export async function planFile(job: FileJob, fetchEntries: FetchEntries): Promis
     };
   const directory = directoryCopy ?? (await copyDirectory(parsed.entries));
   const list = chooseListName(directory, job.maintainers, request.list, parsed.kind);
-  const planned = planList({ directory, policy: { allPublished: () => job.ruleSets } }, parsed, {
+  const importPlan = planList({ directory, policy: { allPublished: () => job.ruleSets } }, parsed, {
     ...request,
     list,
   });
   return {
-    preview: { ...planned.preview, ...parsed.file },
-    pages: buildPages(parsed, planned),
-    version: planned.version,
-    events: commit ? buildEvents(planned, directory, commit) : [],
+    preview: { ...importPlan.preview, ...parsed.file },
+    pages: buildPages(parsed, importPlan),
+    version: importPlan.version,
+    events: commit ? buildEvents(importPlan, directory, commit) : [],
   };
 }
 
@@ -140,15 +140,15 @@ const withDeflatedRows = ({ rows, ...parsed }: ParsedFile) => ({
 
 function buildPages(
   { rowPages, problems }: ReturnType<typeof withDeflatedRows>,
-  planned: PlannedImport | null,
+  importPlan: PlannedImport | null,
 ): Uint8Array[] {
   const notes = Map.groupBy(problems, ({ line }) => line);
-  const changed = new Set(planned?.change.changed.map(({ name }) => name));
+  const changed = new Set(importPlan?.change.changed.map(({ name }) => name));
   const rowOutcome = ({ kind, address }: ParsedRow): ImportRow['outcome'] => {
     if (kind === 'unreadable') return 'skipped';
     if (kind === 'no-address') return kind;
-    if (kind === 'group' || !planned) return 'read';
-    if (!planned.before.has(entryKey(address))) return 'new';
+    if (kind === 'group' || !importPlan) return 'read';
+    if (!importPlan.before.has(entryKey(address))) return 'new';
     return changed.has(address) ? 'changed' : 'unchanged';
   };
   const rowNote = ({ line }: ParsedRow): string => {
@@ -167,7 +167,7 @@ function buildPages(
 function buildEvents(
   { change, preview }: PlannedImport,
   directory: DirectoryProjection,
-  { by: actor, confirmed }: NonNullable<FileJob['commit']>,
+  { actor, confirmed }: NonNullable<FileJob['commit']>,
 ): FilePlan['events'] {
   const { list, kind, size, idleRules } = preview;
   if (idleRules.length > 0 && !confirmed)
@@ -176,10 +176,10 @@ function buildEvents(
     set,
     gone: [] as string[],
   }));
-  const [firstGone = [], ...moreGone] = toSlices(change.gone);
+  const [firstRemoved = [], ...remainingRemoved] = toSlices(change.gone);
   steps.push(
-    { set: steps.pop()?.set ?? [], gone: firstGone },
-    ...moreGone.map((gone) => ({ set: [], gone })),
+    { set: steps.pop()?.set ?? [], gone: firstRemoved },
+    ...remainingRemoved.map((gone) => ({ set: [], gone })),
   );
   const stream = userListStream(list);
   const meta = metaForStep(actor, 'list');
@@ -195,7 +195,7 @@ function buildEvents(
   };
   const events: FilePlan['events'][number][] = [];
   for (const step of steps) {
-    const decision = userListDecider.decide({ type: 'ImportPeopleList', ...common, ...step }, state);
+    const decision = userListDecider.decide({ type: 'ImportUserList', ...common, ...step }, state);
     if (decision.kind === 'refused') throw refusal(decision.refusal);
     for (const event of decision.events) {
       const { payload, ...header } = toNewEvent(userListDecider, stream, event, meta, events.length);

@@ -11,7 +11,7 @@ import { type CertificatesPreview, type CertificatesRequest, sample } from './di
 import { CERTIFICATE_ATTRIBUTES, type CertificatesPlan, planCertificates } from './plan-certificates.ts';
 import { directoryRefusal, searchServer, toDirectoryServer } from './read-server.ts';
 
-type Deps = ServiceDeps & { readonly fetch: Pick<FetchPort, 'searchDirectory' | 'changeDirectory'> };
+type Deps = ServiceDeps & { readonly fetch: Pick<FetchPort, 'searchDirectory' | 'modifyDirectory'> };
 
 const ENTRIES_PER_BATCH = 200; // Each batch is recorded, even if the server fails afterwards.
 
@@ -40,7 +40,7 @@ export async function writeCertificatesPlan(
   const refused: string[] = [];
   for (let offset = 0; offset < plan.entries.length; offset += ENTRIES_PER_BATCH) {
     const batch = plan.entries.slice(offset, offset + ENTRIES_PER_BATCH);
-    const result = await deps.fetch.changeDirectory({
+    const result = await deps.fetch.modifyDirectory({
       ...toDirectoryServer(request),
       changes: batch.map(({ change }) => change),
     });

@@ -10,7 +10,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { domainOf } from '#domain/formats/address/address.ts';
+import { getDomain } from '#domain/formats/address/address.ts';
 import type { Decider } from '#domain/kernel/decider.ts';
 import { memoised } from '#domain/kernel/memoised.ts';
 import { uploadLinkDecider, uploadLinkStream } from '#domain/partners/contact/upload-link.ts';
@@ -62,7 +62,7 @@ const ROUND_DELAY_MS = 1000; // Only milliseconds pass between sealing a secret 
 const ROUNDS_MAX = 5;
 
 export interface EraseDeps extends PersonalDataDeps {
-  readonly authority: Pick<CertificateAuthority, 'revoke'>;
+  readonly ca: Pick<CertificateAuthority, 'revoke'>;
   readonly eraseLocally: EraseLocally;
 }
 
@@ -141,7 +141,7 @@ async function eraseInRounds(
 
 export function choosePseudonym({ erasures, users }: ReadModels, { address, aliases }: Identity): Pseudonym {
   const salt = erasures.all().find(({ erased }) => erased)?.erased?.salt ?? randomBytes(16).toString('hex');
-  const internalDomain = users.findDomain(address) === null ? null : domainOf(address);
+  const internalDomain = users.findDomain(address) === null ? null : getDomain(address);
   return {
     pseudonym: newPseudonym(randomBytes(16).toString('hex'), internalDomain),
     salt,
@@ -187,7 +187,7 @@ function createSteps(deps: EraseDeps, address: string, recorded: Erasable): Reco
   const eraseCertificate: Step = (id, actor) =>
     run(certificateDecider, certificateStream(id), { type: 'EraseCertificate', at }, actor);
   return {
-    seat: (_, actor) => run(userDecider, userStream(address), { type: 'RemovePerson', at }, actor),
+    seat: (_, actor) => run(userDecider, userStream(address), { type: 'RemoveUser', at }, actor),
     request: (_, actor) =>
       run(
         externalRequestDecider,
@@ -196,7 +196,7 @@ function createSteps(deps: EraseDeps, address: string, recorded: Erasable): Reco
         actor,
       ),
     deputy: (absentUser, actor) =>
-      run(delegationDecider, delegationStream(absentUser), { type: 'DismissDeputy', at }, actor),
+      run(delegationDecider, delegationStream(absentUser), { type: 'RemoveDelegate', at }, actor),
     'upload-link': (id, actor) =>
       run(uploadLinkDecider, uploadLinkStream(id), { type: 'EraseUploadLink', at }, actor),
     assignment(id, actor) {
@@ -207,7 +207,7 @@ function createSteps(deps: EraseDeps, address: string, recorded: Erasable): Reco
     async 'own-certificate'(id, actor) {
       // External senders must stop encrypting to a key that no longer exists.
       if ((models.certificates.get(id)?.facts.notAfter ?? 0) > at)
-        await deps.authority.revoke(id, 'cessationOfOperation', metaForStep(actor, 'revoke'));
+        await deps.ca.revoke(id, 'cessationOfOperation', metaForStep(actor, 'revoke'));
       await eraseCertificate(id, actor);
     },
     certificate: eraseCertificate,
@@ -242,7 +242,7 @@ function createSteps(deps: EraseDeps, address: string, recorded: Erasable): Reco
         losing: 1,
         confirmed: true,
       };
-      await run(userListDecider, userListStream(list), { type: 'ImportPeopleList', ...change, at }, actor);
+      await run(userListDecider, userListStream(list), { type: 'ImportUserList', ...change, at }, actor);
     },
     'data-key': (subject) => keys.eraseDataKey({ subject, keyIds: recorded['private-key'] ?? [] }),
   };

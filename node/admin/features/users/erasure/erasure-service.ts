@@ -93,7 +93,7 @@ export function erasureService(deps: ErasureDeps) {
       if (!isPossible) throw new AdminRefusal('unknown', 'erasure.noData');
       if (!request.despiteWaiting) requireNoPendingMail(waiting);
       checkLogFormatFor(deps, 'PseudonymChosen');
-      await withApproval(deps, { act: 'erase-person', about: approvalDetails(identity) }, actor, () =>
+      await withApproval(deps, { kind: 'erase-person', about: approvalDetails(identity) }, actor, () =>
         executeErasure(deps, address, remains, actor).catch(throwRefusal),
       );
       return { ...toRow(erasures.findLatest(address)!), address };

@@ -71,7 +71,10 @@ export function delegatesService(deps: ServiceDeps) {
     const delegation = { address, deputy: delegate, from: fromMs, until: untilMs, keepsMail, withPrivate };
     if (formsCycle(delegation, (absentUser) => models.delegations.get(absentUser)))
       throw new AdminRefusal('not-allowed', 'delegates.loop', { address: delegate });
-    const decision = delegationDecider.decide({ type: 'AppointDeputy', ...delegation, at: actor.atMs }, null);
+    const decision = delegationDecider.decide(
+      { type: 'AppointDelegate', ...delegation, at: actor.atMs },
+      null,
+    );
     if (decision.kind === 'refused') throw refusal(decision.refusal);
     return delegation;
   }
@@ -117,7 +120,7 @@ export function delegatesService(deps: ServiceDeps) {
         deps,
         delegationDecider,
         delegationStream(address),
-        { type: 'AppointDeputy', ...delegation },
+        { type: 'AppointDelegate', ...delegation },
         actor,
       );
       if (isUnchanged) return;
@@ -135,7 +138,7 @@ export function delegatesService(deps: ServiceDeps) {
         deps,
         delegationDecider,
         delegationStream(parseAddressInput(address)),
-        { type: 'DismissDeputy' },
+        { type: 'RemoveDelegate' },
         actor,
       );
     },

@@ -2,7 +2,14 @@
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
-import { change, forwardTo, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
+import {
+  forwardTo,
+  mutationProcedure,
+  optionalReason,
+  queryProcedure,
+  router,
+  singleLineString,
+} from '#node/admin/server/api/trpc.ts';
 import { EXTERNAL_SOURCES, type ExternalSource } from './external-users-service.ts';
 
 /** The procedure that a caller needs in order to see each kind of data. */
@@ -14,12 +21,12 @@ const REQUIRED_PROCEDURES: Readonly<Record<ExternalSource, string>> = {
 };
 
 export const externalUsersRouter = router({
-  list: read({
+  list: queryProcedure({
     access: 'partners',
     roles: ['user-operator', 'ca-operator'],
-    alsoIn: ['certificates'],
+    additionalAreas: ['certificates'],
     scope: 'gateway',
-    past: true,
+    supportsPastView: true,
     discloses: 'nothing',
   })
     .input(
@@ -34,7 +41,13 @@ export const externalUsersRouter = router({
       );
       return ctx.services.externalUsers.list({ ...input, sources });
     }),
-  setLanguage: change({ access: 'partners', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ address: line(320).min(3), language: z.enum(LANGUAGES), reason: optionalReason }))
+  setLanguage: mutationProcedure({ access: 'partners', scope: 'gateway', discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        address: singleLineString(320).min(3),
+        language: z.enum(LANGUAGES),
+        reason: optionalReason,
+      }),
+    )
     .mutation(forwardTo((services) => services.externalUsers.setLanguage)),
 });

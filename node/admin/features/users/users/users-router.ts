@@ -9,28 +9,38 @@ import { nameLength } from '#node/admin/server/api/name-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import {
   actorFromContext,
-  change,
   forwardTo,
-  line,
+  mutationProcedure,
   optionalReason,
   organisationName,
-  read,
+  queryProcedure,
   reason,
   router,
+  singleLineString,
 } from '#node/admin/server/api/trpc.ts';
 import { toEnrolledEntries } from './import-rows.ts';
 import { USER_STATES } from './user-summaries.ts';
 
 const ADDRESS_CHARS_MAX = 320;
-const address = line(ADDRESS_CHARS_MAX).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, FIELD_MESSAGES.email);
-const domain = line(253).regex(/^[^\s@<>"/]+\.[^\s@<>"/]+$/, FIELD_MESSAGES.domain);
+const address = singleLineString(ADDRESS_CHARS_MAX).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, FIELD_MESSAGES.email);
+const domain = singleLineString(253).regex(/^[^\s@<>"/]+\.[^\s@<>"/]+$/, FIELD_MESSAGES.domain);
 
 export const usersRouter = router({
-  list: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' })
+  list: queryProcedure({
+    access: 'people',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(z.strictObject(pageInput('address', 'name', 'sinceMs')))
     .query(({ ctx, input }) => ctx.services.users.list(input)),
 
-  search: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' })
+  search: queryProcedure({
+    access: 'people',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
     .input(
       z.strictObject({
         ...pageInput('address', 'name', 'department', 'groups', 'state', 'keys'),
@@ -39,32 +49,43 @@ export const usersRouter = router({
     )
     .query(({ ctx, input }) => ctx.services.users.search(input)),
 
-  get: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' })
-    .input(z.strictObject({ address: line(ADDRESS_CHARS_MAX) }))
+  get: queryProcedure({
+    access: 'people',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
+    .input(z.strictObject({ address: singleLineString(ADDRESS_CHARS_MAX) }))
     .query(({ ctx, input }) => ctx.services.users.get(input)),
 
   /** Open to every role, because any page may link to an address. */
-  locate: read({ access: 'people', roles: 'all', scope: 'organisation', past: true, discloses: 'nothing' })
-    .input(z.strictObject({ name: line(ADDRESS_CHARS_MAX) }))
+  locate: queryProcedure({
+    access: 'people',
+    roles: 'all',
+    scope: 'organisation',
+    supportsPastView: true,
+    discloses: 'nothing',
+  })
+    .input(z.strictObject({ name: singleLineString(ADDRESS_CHARS_MAX) }))
     .query(({ ctx, input }) => ctx.services.users.locate(input)),
 
-  enroll: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
+  enroll: mutationProcedure({ access: 'people', scope: 'organisation', discloses: 'nothing' })
     .input(
       z.strictObject({
         address,
-        name: line(200).check(nameLength(0, NAME_CHARACTERS_MAX)),
+        name: singleLineString(200).check(nameLength(0, NAME_CHARACTERS_MAX)),
         reason: optionalReason,
       }),
     )
     .mutation(forwardTo((services) => services.users.enroll)),
 
   /** `directory.import` for seats only, without a preview or a column mapping. */
-  enrollList: change({
+  enrollList: mutationProcedure({
     access: 'people',
     scope: 'organisation',
     discloses: 'nothing',
     storesResponse: true,
-    costly: true,
+    expensive: true,
   })
     .input(z.strictObject({ base64: listFileInput(), reason: optionalReason }))
     .mutation(async ({ ctx, input }) => {
@@ -76,45 +97,45 @@ export const usersRouter = router({
       );
     }),
 
-  withdraw: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
+  withdraw: mutationProcedure({ access: 'people', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ address, reason }))
     .mutation(forwardTo((services) => services.users.withdraw)),
 
-  domains: read({
+  domains: queryProcedure({
     access: 'mail-flow',
     roles: ['user-operator', 'network-operator'],
-    alsoIn: ['people', 'erasure'],
+    additionalAreas: ['people', 'erasure'],
     scope: 'organisation',
-    past: true,
+    supportsPastView: true,
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.users.domains()),
 
-  addDomain: change({
+  addDomain: mutationProcedure({
     access: 'mail-flow',
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: 'change-mail-flow',
+    sensitiveAction: 'change-mail-flow',
   })
     .input(z.strictObject({ domain, organisation: organisationName.optional(), reason: optionalReason }))
     .mutation(forwardTo((services) => services.users.addDomain)),
 
-  setDomainLanguage: change({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
+  setDomainLanguage: mutationProcedure({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ domain, language: z.enum(['en', 'de', 'nl', 'fr']), reason: optionalReason }))
     .mutation(forwardTo((services) => services.users.setDomainLanguage)),
 
-  setRecipientCheck: change({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
+  setRecipientCheck: mutationProcedure({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ domain, check: z.enum(RECIPIENT_CHECKS), reason: optionalReason }))
     .mutation(forwardTo((services) => services.users.setRecipientCheck)),
 
-  setPublished: change({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
+  setPublished: mutationProcedure({ access: 'mail-flow', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ domain, published: z.boolean(), reason: optionalReason }))
     .mutation(forwardTo((services) => services.users.setPublished)),
 
-  removeDomain: change({
+  removeDomain: mutationProcedure({
     access: 'mail-flow',
     scope: 'gateway',
     discloses: 'nothing',
-    exposes: 'change-mail-flow',
+    sensitiveAction: 'change-mail-flow',
   })
     .input(z.strictObject({ domain, reason }))
     .mutation(forwardTo((services) => services.users.removeDomain)),

@@ -1,6 +1,6 @@
 /** Reads users and mail domains from the read models and changes them through their deciders. */
 
-import { canonicalDomain, domainOf, parseMailbox } from '#domain/formats/address/address.ts';
+import { canonicalDomain, getDomain, parseMailbox } from '#domain/formats/address/address.ts';
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import {
   type MailDomainCommand,
@@ -18,7 +18,7 @@ import {
   perform,
   requireKnownOrganisation,
   type ServiceDeps,
-  type Undated,
+  type WithOptionalTime,
 } from '#node/admin/server/api/service-deps.ts';
 import { forEachYielding } from '#node/platform/runtime/for-each-yielding.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
@@ -92,7 +92,7 @@ export function usersService(deps: ServiceDeps) {
   const { models } = deps;
   async function changeDomain(
     domain: string,
-    command: Undated<MailDomainCommand>,
+    command: WithOptionalTime<MailDomainCommand>,
     actor: Actor,
   ): Promise<void> {
     await perform(deps, mailDomainDecider, mailDomainStream(parseDomainInput(domain)), command, actor);
@@ -131,7 +131,7 @@ export function usersService(deps: ServiceDeps) {
     /** Null if `name` is neither an address nor a domain. */
     async locate({ name }: { name: string }): Promise<LocatedName | null> {
       const parsed = parseMailbox(name);
-      const domain = parsed.ok ? domainOf(parsed.address.text) : canonicalDomain(name);
+      const domain = parsed.ok ? getDomain(parsed.address.text) : canonicalDomain(name);
       if (domain === null) return null;
       // The lookup takes an address; only its domain matters.
       const isInternal = models.users.findOrganisation(`x@${domain}`) !== null;
@@ -147,18 +147,18 @@ export function usersService(deps: ServiceDeps) {
       const user = await perform(deps, userDecider, stream, command, actor);
       // From now on, the seat is managed by operators rather than a directory.
       if (user.status === 'enrolled' && user.link) {
-        const unlink = { type: 'LinkPerson', link: null } as const;
+        const unlink = { type: 'LinkUser', link: null } as const;
         await perform(deps, userDecider, stream, unlink, metaForStep(actor, 'link'));
       }
     },
     /** Removes the seat. The keys are kept for decrypting old mail. */
     async withdraw({ address }: { address: string }, actor: Actor) {
       const canonical = parseAddressInput(address);
-      await perform(deps, userDecider, userStream(canonical), { type: 'RemovePerson' }, actor);
+      await perform(deps, userDecider, userStream(canonical), { type: 'RemoveUser' }, actor);
     },
     async domains(): Promise<readonly MailDomainRow[]> {
       const usersByDomain = Map.groupBy(models.users.listEnrolledUsers(), ({ address }) =>
-        domainOf(address).toLowerCase(),
+        getDomain(address).toLowerCase(),
       );
       return [...models.users.domains()].map(
         ({ domain, organisation, settings, recipientCheck, published, sinceMs }) => ({
@@ -197,9 +197,9 @@ export function usersService(deps: ServiceDeps) {
       );
     },
     setRecipientCheck: ({ domain, check }: { domain: string; check: RecipientCheck }, actor: Actor) =>
-      changeDomain(domain, { type: 'ChooseRecipientCheck', check }, actor),
+      changeDomain(domain, { type: 'SetRecipientCheck', check }, actor),
     setPublished: ({ domain, published }: { domain: string; published: boolean }, actor: Actor) =>
-      changeDomain(domain, { type: 'ChoosePublication', published }, actor),
+      changeDomain(domain, { type: 'SetKeyPublication', published }, actor),
     removeDomain: ({ domain }: { domain: string }, actor: Actor) =>
       changeDomain(domain, { type: 'RemoveMailDomain' }, actor),
   };

@@ -2,7 +2,7 @@
 
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { ClassifiedMail, ParsedMail } from '#domain/mail/stages.ts';
-import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
+import type { AuthenticationResults } from '#domain/policy/mail-authentication.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import { storeTlsReport } from '../../tls-received/store-report.ts';
@@ -25,7 +25,7 @@ export async function classifyWithKeys(
   const requestFactsInOrder: typeof requestFacts = (request) =>
     requestFacts({ ...request, spoolId: parsed.header.spoolId });
   const initial = await classify(parsed, requestFactsInOrder, lookUpUsers, documents);
-  const getRuleSet = (recipient: string): CompiledRuleSet => initial.getPolicy(recipient).book;
+  const getRuleSet = (recipient: string): CompiledRuleSet => initial.getPolicy(recipient).ruleSet;
   // Defer before decrypting or searching for keys: many messages may be waiting while a directory is down.
   if (hasUnknownUser(initial.mail))
     waitForDirectory(planMessage(initial.mail, getRuleSet), parsed.header.session.receivedAtMs, Date.now());
@@ -56,11 +56,11 @@ const hasUnknownUser = ({ facts, recipientFacts }: ClassifiedMail): boolean =>
 /** Adds the SPF, DKIM, DMARC and ARC results, if there are any. Stores the message's content if it is a TLS report. */
 export function withAuthentication(
   message: ClassifiedMail,
-  checked: CheckedMail | null,
+  authResults: AuthenticationResults | null,
   { settings }: PipelinePorts,
 ): ClassifiedMail {
-  const result = checked
-    ? { ...message, checked, facts: { ...message.facts, authentication: checked.words } }
+  const result = authResults
+    ? { ...message, authResults, facts: { ...message.facts, authentication: authResults.words } }
     : message;
   storeTlsReport(result, settings.layout, Date.now());
   return result;

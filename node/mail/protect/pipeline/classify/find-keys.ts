@@ -9,7 +9,7 @@
 import type { FailedLookup, SignMethod } from '#domain/policy/facts.ts';
 import { filterUserIds } from '#node/formats/crypto/openpgp/filter-user-ids.ts';
 import { mergeKey, withRevocation } from '#node/formats/crypto/openpgp/merge-key.ts';
-import { toPartnerKeyFacts } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
+import { toPartnerKeyDetails } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import {
   describeKey,
   importPublicKeys,
@@ -50,7 +50,7 @@ export async function findKeys(
         remainingMs > 0
           ? await callMain('queryKeySource', { source, address, timeoutMs: remainingMs })
           : null;
-      if (response?.kind !== 'answered') {
+      if (response?.kind !== 'success') {
         errors.push(`${source}: ${response?.reason ?? 'not queried in time'}`);
         continue;
       }
@@ -62,8 +62,8 @@ export async function findKeys(
         (methods.includes('smime') && certificates.length > 0 && readable.length === 0);
       const problem =
         response.incompleteReason ?? (isUnreadable ? 'the key in the response is unreadable' : undefined);
-      const foundKeys = { address, source, mail: messageRef, certificates: readable, openPgp: keys, problem };
-      const { availableMethods } = await callMain('foundKeys', foundKeys);
+      const foundKeys = { address, source, messageRef, certificates: readable, openPgp: keys, problem };
+      const { availableMethods } = await callMain('recordFoundKeys', foundKeys);
       if (availableMethods.some((method) => methods.includes(method))) return true;
       if (isClockUncertain && certificates.length + openPgp.length > 0) errors.push(CLOCK_UNCERTAIN);
       if (problem) errors.push(`${source}: ${problem}`);
@@ -93,12 +93,12 @@ export async function importKeyUpdates(
   }
   if (merged === storedKey) return;
   const openPgp = [toDescribedKey(await describeKey(merged, atMs))];
-  await callMain('foundKeys', { address, source, mail: null, certificates: [], openPgp });
+  await callMain('recordFoundKeys', { address, source, messageRef: null, certificates: [], openPgp });
 }
 
 const toDescribedKey = (key: OpenPgpKeyDescription): DescribedKey => ({
   fingerprint: key.fingerprint,
-  facts: toPartnerKeyFacts(key),
+  facts: toPartnerKeyDetails(key),
   revoked: key.status === 'revoked',
 });
 

@@ -36,7 +36,7 @@ export interface Classified<Policy> extends PolicyContext<Policy> {
 const detectFiles = lazy(async () => (await import('#node/formats/inspection/detect-files.ts')).detectFiles);
 
 /** Without `documents`, the declared types of attachments stand in for the detected ones. */
-export async function classify<Policy extends { readonly book: CompiledRuleSet }>(
+export async function classify<Policy extends { readonly ruleSet: CompiledRuleSet }>(
   parsed: ParsedMail,
   requestFacts: RequestFacts<Policy>,
   lookUpUsers: LookUpUsers,
@@ -83,7 +83,7 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
       recipients: [...envelopeRecipients, ...ruleAddresses],
       ...(allowedMethods.size > 0 && { allowedMethods }),
     });
-    const commands = effectiveCommands(policyContext.policy.book.book.commands);
+    const commands = effectiveCommands(policyContext.policy.ruleSet.source.commands);
     let classified = withSubjectNumber(
       classifyMessage(inspected, policyContext.facts, commands),
       policyContext.facts,
@@ -91,9 +91,9 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
     if (automatic)
       classified = { ...classified, automatic, facts: { ...classified.facts, automatic: automatic.kind } };
     const { recipientFacts } = classified;
-    const getRuleSet: RuleSetLookup = (address) => policyContext.getPolicy(address).book;
+    const getRuleSet: RuleSetLookup = (address) => policyContext.getPolicy(address).ruleSet;
     const isDetectionNeeded = ([address, recipient]: [string, RecipientFacts]): boolean =>
-      needsDetectedTypes(getRuleSet(address).book, classified.facts, recipient);
+      needsDetectedTypes(getRuleSet(address).source, classified.facts, recipient);
     if (documents && classified.facts.attachments.length > 0 && [...recipientFacts].some(isDetectionNeeded)) {
       detectedFiles ??= await detectFiles(repaired.octets, repaired.entity, documents);
       classified = { ...classified, facts: { ...classified.facts, detectedFiles } };

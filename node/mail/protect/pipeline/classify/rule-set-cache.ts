@@ -64,5 +64,5 @@ function toPolicySnapshot({
   ruleSet,
 }: SentRuleSet): PolicySnapshot & Pick<SentRuleSet, 'owner'> {
   const commands = new Set(Object.values(effectiveCommands(ruleSet.commands)).flat());
-  return { owner, book: compileRuleSet(ruleSet), position, commands, fields: referencedFields(ruleSet) };
+  return { owner, ruleSet: compileRuleSet(ruleSet), position, commands, fields: referencedFields(ruleSet) };
 }

@@ -22,7 +22,7 @@ export interface MailContent extends Conversions {
  */
 export function parseContent(octets: Octets, sameBody?: MimeEntity): MailContent | null {
   const parsed = sameBody ? parseWithKnownBody(octets, sameBody) : parseMime(octets);
-  return parsed.kind === 'continue' ? { octets, entity: parsed.mail } : null;
+  return parsed.kind === 'continue' ? { octets, entity: parsed.value } : null;
 }
 
 /** One repair can expose another, for example in a multipart whose boundary is now known. */

@@ -2,7 +2,7 @@
 
 import { prepareForSigning, type SigningPurpose } from '#domain/formats/mime/canonical.ts';
 import { entityChunks } from '#domain/formats/mime/split-header.ts';
-import { sizeOf } from '#domain/formats/mime/text.ts';
+import { totalByteLength } from '#domain/formats/mime/text.ts';
 import { type HeaderPolicy, protectHeader } from '#domain/mail/headers/header-protection.ts';
 import type { MessageVersion } from '#domain/mail/stages.ts';
 
@@ -11,25 +11,25 @@ export interface InnerEntity {
   readonly outerFields: Uint8Array;
   readonly sevenBit: boolean;
   /** The entity's bytes, identical on every call. */
-  pieces(): Iterable<Uint8Array>;
-  /** The size of `pieces`, usually without reading them. */
+  chunks(): Iterable<Uint8Array>;
+  /** The size of `chunks`, usually without reading them. */
   sizeBytes(): number;
 }
 
 export function buildInnerEntity(
   version: MessageVersion,
   purpose: SigningPurpose,
-  encrypts: boolean,
+  isEncrypted: boolean,
   policy: HeaderPolicy,
 ): InnerEntity {
   const prepared = prepareForSigning(version.octets, version.entity, purpose);
   const { encoding, charset } = prepared;
   const outerHeaderPolicy = version.hidesSubject ? 'hidden' : policy;
-  const header = protectHeader(version.entity, encoding, encrypts, outerHeaderPolicy, charset);
+  const header = protectHeader(version.entity, encoding, isEncrypted, outerHeaderPolicy, charset);
   return {
     outerFields: header.outer,
     sevenBit: prepared.sevenBit && header.sevenBit,
-    pieces: () => entityChunks(header.inner, prepared.body()),
-    sizeBytes: () => sizeOf(entityChunks(header.inner, [])) + prepared.sizeBytes(),
+    chunks: () => entityChunks(header.inner, prepared.body()),
+    sizeBytes: () => totalByteLength(entityChunks(header.inner, [])) + prepared.sizeBytes(),
   };
 }

@@ -47,7 +47,7 @@ export function isTextFile(entity: MimeEntity): boolean {
 }
 
 /** `smime.p7m` is a message (RFC 8551 §3.2.1); `contract.pdf.p7m` is a document. */
-export const isMessageName = (entity: MimeEntity): boolean =>
+export const hasSmimeMessageFileName = (entity: MimeEntity): boolean =>
   /^(?:smime\.p7[mz])?$/i.test(getFileName(entity));
 
 const isCmsName = (type: string, name: string): boolean =>
@@ -59,7 +59,7 @@ function detectCms({ octets, entity }: MailContent, name: string): ProtectedPart
   }
   switch (detectCmsType(decodedPrefix(octets, entity))) {
     case 'signed':
-      return { kind: 'signed', form: isMessageName(entity) ? 'cms' : 'file' };
+      return { kind: 'signed', form: hasSmimeMessageFileName(entity) ? 'cms' : 'file' };
     case 'compressed':
       return { kind: 'compressed', form: 'cms' };
     case 'other':

@@ -25,12 +25,12 @@ export async function signNotice(
   const parsed = parseContent(toOctets(concatChunks(chunks)));
   if (!parsed) return null;
   const inner = buildInnerEntity(
-    { ...parsed, verdict: NO_PROTECTION, opened: false },
+    { ...parsed, verdict: NO_PROTECTION, isUnwrapped: false },
     method,
     false,
     'copied',
   );
-  const content = concatChunks(inner.pieces());
+  const content = concatChunks(inner.chunks());
   const signature = await (method === 'smime'
     ? smime && signWithSmime(content, smime, keys)
     : openpgp && signWithOpenPgp(content, openpgp, keys));

@@ -21,7 +21,7 @@ interface UnpackResult {
   /** For the trace: what happened to each `winmail.dat`, or why it was kept. */
   readonly notes: readonly string[];
   /** Some `winmail.dat` content could not be unpacked. */
-  readonly hasUnread: boolean;
+  readonly hasUnreadable: boolean;
 }
 
 /** Cached, because the rules and every copy of the message need the same result. */
@@ -60,12 +60,12 @@ function unpack({ octets, entity }: MailContent, insideSignatures: boolean): Unp
     lookupMediaType,
     insideSignatures,
   });
-  if (result?.octets == null) return { mail, notes: result?.notes ?? [], hasUnread: result !== null };
+  if (result?.octets == null) return { mail, notes: result?.notes ?? [], hasUnreadable: result !== null };
   const parsed = parseContent(result.octets);
   if (!parsed)
-    return { mail, notes: ['winmail.dat was not unpacked: it has too many parts'], hasUnread: true };
+    return { mail, notes: ['winmail.dat was not unpacked: it has too many parts'], hasUnreadable: true };
   const { outlookOnly, notes, hasUnreadable } = result;
-  return { mail: { ...parsed, ...(outlookOnly && { outlookOnly }) }, notes, hasUnread: hasUnreadable };
+  return { mail: { ...parsed, ...(outlookOnly && { outlookOnly }) }, notes, hasUnreadable };
 }
 
 /** Outlook may wrap a signed or encrypted message in `winmail.dat`. Returns the inner message in that case. */
@@ -77,7 +77,7 @@ export function unwrapWinmail<M extends MailContent>(mail: M): M {
 
 /** Lists both the files and their containers, because rules can match either. */
 export function listFilesAndContainers(packed: MailContent): MailFacts['attachments'] {
-  const { mail, hasUnread } = unpackWinmailCached(packed).hasUnread
+  const { mail, hasUnreadable } = unpackWinmailCached(packed).hasUnreadable
     ? unpack(packed, true)
     : unpackWinmailCached(packed);
   const findContainers = ({ entity }: MailContent): MimeEntity[] =>
@@ -88,7 +88,7 @@ export function listFilesAndContainers(packed: MailContent): MailFacts['attachme
       name: getFileName(file),
       type: file.contentType.value,
       isPackage: true,
-      ...(hasUnread && { isOpaque: true }),
+      ...(hasUnreadable && { isOpaque: true }),
     })),
   ];
 }
@@ -112,7 +112,7 @@ export function unpackCopy(
   const { sign } = copy.protection;
   const encrypt = contentEncryption(copy.protection.encrypt);
   const isChanged =
-    sign !== null || encrypt !== null || copy.linksFiles || version.opened || setting === 'always';
+    sign !== null || encrypt !== null || copy.linksFiles || version.isUnwrapped || setting === 'always';
   // Internal mail is left alone, because Outlook reads its own format.
   if (!isChanged && !isIncoming && allRecipientsInternal) return version;
   if (!isChanged && firstValue(version.entity.header, 'dkim-signature') !== null)

@@ -10,10 +10,10 @@ type Outcomes = Pick<ProtectedMail, 'bounced' | 'quarantined'>;
 
 /** Quarantines what would be bounced to a forged sender (RFC 5321 §6.2). */
 export function withoutBackscatter(
-  { checked }: Pick<ProtectedMail, 'checked'>,
+  { authResults }: Pick<ProtectedMail, 'authResults'>,
   { bounced, quarantined: alreadyQuarantined }: Outcomes,
 ): Outcomes {
-  const failedChecks = findSenderForgery(checked);
+  const failedChecks = findSenderForgery(authResults);
   if (failedChecks === null) return { bounced, quarantined: alreadyQuarantined };
   const quarantined = bounced.map(({ recipient, failure, text }) => ({
     recipient,
@@ -29,7 +29,7 @@ export function withBounceOptions(
   message: ProtectedMail,
   outgoing: OutgoingMail,
 ): QueueHeader {
-  const failedChecks = findSenderForgery(message.checked);
+  const failedChecks = findSenderForgery(message.authResults);
   if (failedChecks === null && isUnverified(message)) return { ...header, unverifiedSender: true };
   if (failedChecks === null)
     return canReturnContent(message, outgoing) ? { ...header, returnsContent: true } : header;
@@ -37,8 +37,8 @@ export function withBounceOptions(
   return { ...header, envelope, forgedSender: failedChecks };
 }
 
-const isUnverified = ({ facts, header, checked }: ProtectedMail): boolean =>
-  facts.zone === 'outside' && findBrowserOrigin(header.session) === null && checked?.words.spf !== 'pass';
+const isUnverified = ({ facts, header, authResults }: ProtectedMail): boolean =>
+  facts.zone === 'outside' && findBrowserOrigin(header.session) === null && authResults?.words.spf !== 'pass';
 
 /** Later servers are not asked for delay or success notices either. Failures are left to them: NEVER would lose the message. */
 function withoutNotices(recipient: EnvelopeRecipient): EnvelopeRecipient {
@@ -51,16 +51,16 @@ function withoutNotices(recipient: EnvelopeRecipient): EnvelopeRecipient {
  * A bounce may include the content only if it goes to one of our users, and the message was neither received nor planned
  * as encrypted for any recipient. An incoming message carries this gateway's status, which its sender must not get.
  */
-function canReturnContent(message: ProtectedMail, { copy, plannedFor }: OutgoingMail): boolean {
+function canReturnContent(message: ProtectedMail, { copy, originalRecipients }: OutgoingMail): boolean {
   const { envelope, session } = message.header;
   if (envelope.dsn.ret !== 'FULL' || envelope.requireTls || findBrowserOrigin(session) !== null) return false;
   if (
     message.facts.zone !== 'inside' ||
     message.facts.author === null ||
-    !plannedFor.includes(copy.deliverTo)
+    !originalRecipients.includes(copy.deliverTo)
   )
     return false;
-  const wasDecrypted = [...message.versions.values()].some(({ opened }) => opened);
+  const wasDecrypted = [...message.versions.values()].some(({ isUnwrapped }) => isUnwrapped);
   const isProtected = message.plans.some(
     ({ copies, end }) =>
       end.kind === 'hold' ||

@@ -27,7 +27,7 @@ export interface SignerAnnouncement {
   readonly untrustedSigner?: Uint8Array;
   /** It came as an attachment, possibly of an unsigned message. */
   readonly isAttached?: boolean;
-  readonly mail: MessageRef;
+  readonly messageRef: MessageRef;
 }
 
 export interface DescribedKey {
@@ -38,7 +38,7 @@ export interface DescribedKey {
 }
 
 /** An OpenPGP key from a message: a new key, or a known key with its owner's updates. */
-export interface SentKey extends DescribedKey {
+export interface ReceivedOpenPgpKey extends DescribedKey {
   /** The From address, which is also in the key. */
   readonly address: string;
   readonly origin: 'mail' | 'autocrypt';
@@ -46,13 +46,13 @@ export interface SentKey extends DescribedKey {
   readonly signed: boolean;
   /** From the message's Date field. */
   readonly sentAtMs: number;
-  readonly mail: MessageRef;
+  readonly messageRef: MessageRef;
 }
 
-/** An untrusted key in a message. `sent` is null for an OpenPGP key that is already stored. */
+/** An untrusted key in a message. `receivedKey` is null for an OpenPGP key that is already stored. */
 export type OfferedKey = { readonly fingerprint: string } & (
   | { readonly technology: 'smime'; readonly certificate: Uint8Array }
-  | { readonly technology: 'openpgp'; readonly sent: SentKey | null }
+  | { readonly technology: 'openpgp'; readonly receivedKey: ReceivedOpenPgpKey | null }
 );
 
 /** A key that signed a whole message from this address, for which `signingDomain` vouches with DKIM. */
@@ -60,7 +60,7 @@ export interface FirstUseOffer {
   readonly address: string;
   readonly key: OfferedKey;
   readonly signingDomain: string;
-  readonly mail: MessageRef;
+  readonly messageRef: MessageRef;
 }
 
 /** A worker job: parse what a key source returned for an OpenPGP key in use. */
@@ -85,5 +85,5 @@ export interface FoundKeys {
   /** Why the response may have had more keys. */
   readonly problem?: string | undefined;
   /** The message that triggered the lookup; null for a periodic refresh. */
-  readonly mail: MessageRef | null;
+  readonly messageRef: MessageRef | null;
 }

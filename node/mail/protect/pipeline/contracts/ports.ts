@@ -1,7 +1,7 @@
 /** The external dependencies of the pipeline stages. */
 
 import { hash } from 'node:crypto';
-import type { ReceivedMail } from '#domain/mail/stages.ts';
+import type { ReceivedMessage } from '#domain/mail/stages.ts';
 import type { ExtensionSettings } from '#node/formats/extensions/load-extensions.ts';
 import type { PdfRequest, PdfResult } from '#node/formats/pdf/port.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
@@ -25,7 +25,7 @@ export interface SpooledJob {
 }
 
 /** Renders a message as an encrypted PDF, within the time and memory limits of the worker or the printing browser. */
-export type MakePdf = (request: PdfRequest) => Promise<PdfResult>;
+export type RenderPdf = (request: PdfRequest) => Promise<PdfResult>;
 
 /** The settings passed to a worker thread at startup. */
 export interface PipelineSettings {
@@ -63,7 +63,7 @@ export interface PipelinePorts {
   readonly callMain: CallMain;
   readonly keys: KeysPort;
   readonly pdfKeys: PdfKeysPort;
-  readonly makePdf: MakePdf;
+  readonly makePdf: RenderPdf;
   readonly queue: OutgoingQueue;
   /** Queue ids of the copies that a failed gateway has already sent. Almost always empty. */
   readonly progressEntries: ReadonlySet<string>;
@@ -79,7 +79,7 @@ export function getRunIdParts({
   tlsRetries = 0,
   redecisions,
   envelope,
-}: ReceivedMail['header']): string[] {
+}: ReceivedMessage['header']): string[] {
   const names: string[] = [];
   if (tlsFailure !== undefined) names.push(`after tls ${tlsRetries}`);
   else if (tlsRetries > 0) names.push(`tls ${tlsRetries}`);
@@ -89,7 +89,7 @@ export function getRunIdParts({
 
 /** The Message-ID of a notice about a message. It is stable across retries, so that mail clients suppress duplicates. */
 export function buildNoticeMessageId(
-  { header }: Pick<ReceivedMail, 'header'>,
+  { header }: Pick<ReceivedMessage, 'header'>,
   keys: readonly string[],
   { settings }: Pick<PipelinePorts, 'settings'>,
 ): string {

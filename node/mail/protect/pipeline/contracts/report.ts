@@ -57,7 +57,7 @@ export interface QueuedNotice {
   readonly to: string;
 }
 
-export interface MailReport {
+export interface MessageReport {
   /** Present if the message is a later server's bounce of one of our notices. */
   readonly bouncedNotice?: TracedNotice & { readonly result: NoticeResult };
   readonly spoolId: string;
@@ -92,7 +92,7 @@ export function quarantineReport(
   envelope: Envelope | null,
   sizeBytes: number,
   reason: string,
-): MailReport {
+): MessageReport {
   const outcome = { rule: null, reasons: [reason], end: 'hold', why: reason, copies: [] } as const;
   return {
     ...emptyReport(spoolId, envelope?.sender ?? null, sizeBytes),
@@ -100,7 +100,7 @@ export function quarantineReport(
   };
 }
 
-export const emptyReport = (spoolId: string, sender: string | null, sizeBytes: number): MailReport => ({
+export const emptyReport = (spoolId: string, sender: string | null, sizeBytes: number): MessageReport => ({
   spoolId,
   messageId: '',
   sender,
@@ -129,7 +129,7 @@ export function indexRecipientResults(
   const bounced = Map.groupBy(message.bounced, ({ recipient }) => recipient.address);
   const copies = new Map<string, OutgoingMail[]>();
   for (const copy of message.outgoing)
-    for (const address of new Set(copy.plannedFor))
+    for (const address of new Set(copy.originalRecipients))
       copies.set(address, [...(copies.get(address) ?? []), copy]);
   return (address) => ({
     quarantined: quarantined.get(address)?.[0],

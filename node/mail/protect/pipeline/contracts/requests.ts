@@ -26,7 +26,7 @@ import type { NumberOutcome } from '#domain/partners/sms/subject-command.ts';
 import type { RequestedChange } from '#domain/partners/webmail/recall-request.ts';
 import type { WebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
-import type { MailForm } from '#domain/pki/partners/partner.ts';
+import type { MessageFormat } from '#domain/pki/partners/partner.ts';
 import type {
   FailedLookup,
   PublicSigners,
@@ -35,7 +35,7 @@ import type {
   TlsFacts,
   UserFacts,
 } from '#domain/policy/facts.ts';
-import type { Marks } from '#domain/policy/planning/conversation-marks.ts';
+import type { ConversationFlags } from '#domain/policy/planning/conversation-marks.ts';
 import type { NoticeSigning } from '#domain/policy/planning/notice-signing.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
@@ -58,7 +58,7 @@ import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { ClockUncertainty } from '#node/platform/clock/clock-watch.ts';
 import type { Call } from '#node/platform/ipc/port.ts';
 import type { TopicQuery } from '#node/storage/trace/sent-messages.ts';
-import type { FirstUseOffer, FoundKeys, SentKey, SignerAnnouncement } from './discovered-keys.ts';
+import type { FirstUseOffer, FoundKeys, ReceivedOpenPgpKey, SignerAnnouncement } from './discovered-keys.ts';
 
 /** Whether an alert is sent (`send`), suppressed (`silent`), or sent as the last one before a pause. */
 export type AlertQuota =
@@ -126,7 +126,7 @@ export interface RecipientKeys {
   /** The algorithms that the recipient's client supports, as announced or set by an operator; null if unknown. */
   readonly capabilities: readonly AlgorithmIdentifier[] | null;
   /** The message format that an operator set for this recipient. */
-  readonly form?: MailForm | undefined;
+  readonly form?: MessageFormat | undefined;
   /** The algorithm profile that an operator set, if no other algorithms are allowed. */
   readonly exactProfile?: string | undefined;
   readonly openPgpKey: Uint8Array | null;
@@ -206,9 +206,9 @@ export interface FactsResponse {
   /** The subject command that adds an upload link; absent while they are unavailable. */
   readonly uploadCommand?: string;
   /** The marks of the conversation that the message belongs to. */
-  readonly conversationMarks?: Marks;
+  readonly conversationMarks?: ConversationFlags;
   /** They stand in for marks that may be missing, and are not recorded for the whole conversation. */
-  readonly areMarksPresumed?: true;
+  readonly hasFallbackMarks?: true;
   readonly sender: SenderFacts | null;
   readonly author: Author;
   /** Absent if the author can sign with no publicly trusted certificate. */
@@ -283,7 +283,7 @@ export interface MainPort {
     readonly logHead: LogHead | undefined;
   }): FactsResponse | null;
   /** Whether the `tls` method is possible. `error` says why the lookup failed. */
-  tlsMethod(request: { address: string; isThroughCloud: boolean }): TlsFacts & { readonly error?: string };
+  tlsMethod(request: { address: string; isCloudRouted: boolean }): TlsFacts & { readonly error?: string };
   /** Looks these addresses up in the directories. Resolves on completion or timeout; the next `facts` has the results. */
   lookUpUsers(request: { addresses: readonly string[] }): null;
   /** With `receivedAtMs`, the message may have to wait for a certificate from an external CA. */
@@ -297,11 +297,11 @@ export interface MainPort {
   /** Resolves immediately, without waiting for anything to be recorded. */
   announceSigner(request: SignerAnnouncement): null;
   /** Resolves immediately, like `announceSigner`. */
-  sentKey(request: SentKey): null;
+  recordReceivedKey(request: ReceivedOpenPgpKey): null;
   /** Whether trust on first use is enabled for the address, and the key is neither decided nor pinned. */
-  wantsFirstUse(request: { address: string; id: string }): boolean;
+  isEligibleForFirstUse(request: { address: string; id: string }): boolean;
   /** Resolves once an accepted key is recorded. */
-  firstUse(request: FirstUseOffer): FirstUseOutcome;
+  trustOnFirstUse(request: FirstUseOffer): FirstUseOutcome;
   /** Whether all these keys (by SHA-256 or fingerprint) are stored. Waits a few seconds for imports in progress. */
   areKeysStored(request: { ids: readonly string[] }): boolean;
   /** The sources to query for this address, in order, and the total time that a message waits for them. `hasKey`: another message has just found a key. */
@@ -315,20 +315,22 @@ export interface MainPort {
   /** An external user's OpenPGP key in binary form; null if it is unknown or revoked. */
   partnerKey(request: { fingerprint: string }): Uint8Array | null;
   /** Resolves once the keys are recorded. Returns the methods now available for the recipient. */
-  foundKeys(request: FoundKeys): { availableMethods: readonly SignMethod[] };
+  recordFoundKeys(request: FoundKeys): { availableMethods: readonly SignMethod[] };
   /** Returns null if there is nothing to report to the sender. */
-  phoneNumber(request: PhoneNumberRequest): NumberOutcome | null;
+  recordPhoneNumber(request: PhoneNumberRequest): NumberOutcome | null;
   pdfPassword(request: PdfPasswordRequest): PdfPasswordResponse;
   mailbox(request: MailboxRequest): MailboxResponse;
   /** Not part of `facts`, because a logo is large and most messages cause no notice. */
   letterhead(request: Pick<Notice, 'from' | 'to' | 'language'>): Letterhead;
   /** Remembered for later emails to this recipient. */
-  correspondence(request: Correspondence): null;
-  markConversation(request: { keys: readonly string[]; marks: Marks }): { hasOtherGateways: boolean };
+  recordCorrespondence(request: Correspondence): null;
+  markConversation(request: { keys: readonly string[]; marks: ConversationFlags }): {
+    hasOtherGateways: boolean;
+  };
   /** Resolves once the recall is recorded for the webmail servers. */
   recall(request: RecallRequest): RecallResponse;
   /** The recipients for whom the sender recalled the message while it was in the quarantine. */
-  recalledWhileWaiting(request: { spoolId: string; recipients: readonly string[] }): readonly string[];
+  findRecalledRecipients(request: { spoolId: string; recipients: readonly string[] }): readonly string[];
   /** Creates a link for each recipient, notifies the sender, and returns the text to add to each copy. */
   uploadLinks(request: UploadLinksRequest): ReadonlyMap<string, BodyNotice>;
   /** The drafts with conditions on content that may apply to an organisation. `ruleSet` is left out for the cached ones. */
@@ -418,7 +420,7 @@ export type MailboxResponse = { readonly senderLanguage: Language } & (
       /** The password replaces an earlier one. */
       readonly isRenewed: boolean;
       /** The recipient has since chosen their own password. */
-      readonly isChosen: boolean;
+      readonly hasOwnPassword: boolean;
       /** Who gives the recipient the initial password; null if the messenger or an operator does. */
       readonly sharedBy: string | null;
       readonly delivery: PdfPolicy['delivery'];
@@ -490,7 +492,7 @@ interface PdfLanguages {
   /** For the PDF and the messages that accompany it. */
   readonly partnerLanguage: Language;
   /** Why the password given in the subject was not used. */
-  readonly stated: PasswordProblem | null;
+  readonly subjectPasswordProblem: PasswordProblem | null;
 }
 
 export type PdfPasswordResponse = PdfLanguages &
@@ -510,7 +512,7 @@ export type PdfPasswordResponse = PdfLanguages &
         readonly delivery: PdfPolicy['delivery'];
         readonly template: TemplateRecord;
         /** The target of the reply button; null if there is none. */
-        readonly reply: { readonly address: string; readonly untilMs: number } | null;
+        readonly reply: { readonly url: string; readonly untilMs: number } | null;
         /** Set if the message can also be read on the webmail servers. */
         readonly online: PdfOnline | null;
       }
@@ -535,7 +537,7 @@ export type RequestFacts<Policy> = (
 
 export interface PolicySnapshot {
   /** The compiled rule set. */
-  readonly book: CompiledRuleSet;
+  readonly ruleSet: CompiledRuleSet;
   readonly position: string;
   /** The subject commands (written in braces), in lower case. */
   readonly commands: ReadonlySet<string>;

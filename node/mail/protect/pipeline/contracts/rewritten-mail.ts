@@ -47,7 +47,7 @@ export interface RewrittenMail extends PlannedMail {
 export interface OnlineCopy {
   /** Its index among the message's copies. */
   readonly index: number;
-  readonly pieces: Iterable<Uint8Array>;
+  readonly chunks: Iterable<Uint8Array>;
   readonly sevenBit: boolean;
   readonly mailbox: MailboxCopy;
 }
@@ -55,7 +55,7 @@ export interface OnlineCopy {
 /** The bytes of one outgoing message, or the reason why it could not be protected. */
 export type ProtectionResult =
   | {
-      readonly pieces: Iterable<Uint8Array>;
+      readonly chunks: Iterable<Uint8Array>;
       readonly sevenBit: boolean;
       readonly mailbox?: MailboxCopy;
       readonly encryptedTo?: readonly string[];

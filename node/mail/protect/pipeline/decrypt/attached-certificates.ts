@@ -47,7 +47,7 @@ export async function reportAttachedCertificates(
     signedAtMs: null,
     replyCertificate: { certificate: senderCertificate.der, others: certificates.map(({ der }) => der) },
     isAttached: true,
-    mail: context.mail,
+    messageRef: context.messageRef,
   });
 }
 

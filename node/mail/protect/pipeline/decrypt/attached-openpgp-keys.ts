@@ -15,7 +15,7 @@ import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import { readAutocryptKey } from '#domain/mail/headers/autocrypt.ts';
 import type { LayerReport, SignatureProblem } from '#domain/mail/structure/verdict.ts';
 import { mergeKey } from '#node/formats/crypto/openpgp/merge-key.ts';
-import { toPartnerKeyFacts } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
+import { toPartnerKeyDetails } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import {
   describeKey,
   importPublicKeys,
@@ -24,7 +24,7 @@ import {
 import type { VerificationKey } from '#node/formats/crypto/openpgp/verify.ts';
 import { withOverrides } from '#node/platform/ipc/port.ts';
 import type { MailContent } from '../content/content.ts';
-import type { SentKey } from '../contracts/discovered-keys.ts';
+import type { ReceivedOpenPgpKey } from '../contracts/discovered-keys.ts';
 import type { CallMain } from '../contracts/requests.ts';
 import type { UnwrapContext, UnwrapResult } from './layer.ts';
 import { unwrapLayers } from './unwrap-layers.ts';
@@ -42,7 +42,7 @@ const CORRECTLY_SIGNED: readonly (SignatureProblem | undefined)[] = [
   'revoked',
 ];
 
-type ReceivedKey = OpenPgpKeyDescription & Pick<SentKey, 'origin'>;
+type ReceivedKey = OpenPgpKeyDescription & Pick<ReceivedOpenPgpKey, 'origin'>;
 
 /** A key, merged from the stored copy and the one in the message. */
 type MergedKey = ReceivedKey & Pick<VerificationKey, 'trusted' | 'blocked'>;
@@ -60,7 +60,7 @@ export async function unwrapWithIncludedKeys(
   const updates = await findKeyUpdates(includedKeys, from, context);
   if (updates.length === 0) return unwrapped;
   const result = FIXABLE_BY_KEY.includes(findSignatureLayer(unwrapped)?.problem)
-    ? await reopenWithKeys(updates, unwrapped, message, context)
+    ? await retryUnwrapWithKeys(updates, unwrapped, message, context)
     : unwrapped;
   const signature = findSignatureLayer(result);
   // Keys from a message that was altered in transit are ignored.
@@ -68,23 +68,23 @@ export async function unwrapWithIncludedKeys(
     return result;
   for (const key of updates) {
     const { fingerprint, origin, status } = key;
-    const sentKey: SentKey = {
+    const receivedKey: ReceivedOpenPgpKey = {
       address: from,
       fingerprint,
       origin,
       signed: signature?.whole === true && signature.signer?.fingerprint === fingerprint,
       sentAtMs: readSentTime(message, context.atMs),
-      facts: toPartnerKeyFacts(key),
+      facts: toPartnerKeyDetails(key),
       revoked: status === 'revoked',
-      mail: context.mail,
+      messageRef: context.messageRef,
     };
-    context.offeredKeys?.push({ technology: 'openpgp', fingerprint, sent: sentKey });
-    await context.ports.callMain('sentKey', sentKey);
+    context.offeredKeys?.push({ technology: 'openpgp', fingerprint, receivedKey });
+    await context.ports.callMain('recordReceivedKey', receivedKey);
   }
   return result;
 }
 
-async function reopenWithKeys(
+async function retryUnwrapWithKeys(
   updates: readonly MergedKey[],
   previous: UnwrapResult,
   message: MailContent,

@@ -61,7 +61,7 @@ export function decryptStage(
   return decryptMessage(
     message,
     { ...facts, recipients },
-    (recipient) => getPolicy(recipient).book.book,
+    (recipient) => getPolicy(recipient).ruleSet.source,
     ports,
     undefined,
     offeredKeys,
@@ -83,7 +83,7 @@ export async function decryptMessage(
     octets: received.octets,
     entity: received.entity,
     verdict: NO_PROTECTION,
-    opened: false,
+    isUnwrapped: false,
   };
   const unprotectedVersion = { ...asReceived, verdict: getBrowserAuthorVerdict(received) };
   const byContentHash = new Map<string, MessageVersion>();
@@ -119,13 +119,16 @@ export async function decryptMessage(
         : resolveKeys,
       ports,
       from: message.from,
-      mail: { spoolId: message.header.spoolId, messageId: firstValue(message.entity.header, 'message-id') },
+      messageRef: {
+        spoolId: message.header.spoolId,
+        messageId: firstValue(message.entity.header, 'message-id'),
+      },
       sender: readSenderField(message.entity.header),
       atMs: getVerificationTime(message.header.session.receivedAtMs, facts),
       validationRevision: facts.clockUncertainty ? null : facts.validationRevision,
       budget,
       offeredKeys,
-      outsideTexts: new Set(),
+      unprotectedTexts: new Set(),
       weakCiphers,
     };
     const unwrap = context.resolveKeys ? unwrapLayers : unwrapWithIncludedKeys;
@@ -168,7 +171,7 @@ function buildVersion(
   message: ClassifiedMail,
   unwrapped: UnwrapResult,
   asReceived: MessageVersion,
-  { ports, outsideTexts, shouldUnpack }: UnwrapContext & { readonly shouldUnpack: boolean },
+  { ports, unprotectedTexts, shouldUnpack }: UnwrapContext & { readonly shouldUnpack: boolean },
 ): MessageVersion {
   const { layers, unprocessed } = unwrapped;
   if (layers.length === 0 && unprocessed.length === 0) return asReceived;
@@ -180,7 +183,7 @@ function buildVersion(
     const encoded = isBinary ? normaliseLineEndings(message, scratch, false) : null;
     return {
       ...asReceived,
-      ...(encoded?.signatureRemoved && { ...encoded, opened: true }),
+      ...(encoded?.signatureRemoved && { ...encoded, isUnwrapped: true }),
       verdict: layerVerdict,
     };
   }
@@ -190,7 +193,7 @@ function buildVersion(
   const restored = restoreHeader(message.entity.header, entity, signers);
   // Anyone could have added the text that is attached below, as with a footer in a part of its own.
   const deliveredVerdict =
-    outsideTexts.size === 0
+    unprotectedTexts.size === 0
       ? layerVerdict
       : computeVerdict(
           layers.map((layer) => (layer.kind === 'signed' ? asPartialLayer(layer) : layer)),
@@ -218,7 +221,7 @@ function buildVersion(
       ? disarmContent(readable.mail, scratch, isWinmail)
       : readable.mail;
   const safe = sanitised && disarmIfUnauthenticated(sanitised, layers, scratch, isWinmail);
-  const parsed = safe && withOutsideText(safe, outsideTexts);
+  const parsed = safe && withOutsideText(safe, unprotectedTexts);
   const coversHeader = restored.scheme === 'hp' || restored.scheme === 'wrapped';
   const notes = readable.notes.length > 0 && { notes: readable.notes, isWinmailUnpacked: true };
   const hidesSubject = parsed !== null && wasSubjectHidden(message.entity, parsed.entity, layers);
@@ -229,7 +232,7 @@ function buildVersion(
     ...(unwrapped.content.disarmed && { disarmed: true }),
     ...(isUnsigned && { signatureRemoved: true }),
   };
-  if (parsed) return { ...parsed, ...conversions, verdict, opened: true, ...flags };
+  if (parsed) return { ...parsed, ...conversions, verdict, isUnwrapped: true, ...flags };
   return { ...asReceived, verdict: computeVerdict(layers.map(asUndecrypted), unprocessed) };
 }
 
@@ -261,7 +264,7 @@ function normaliseLineEndings(
   const form = toTransportForm(message.octets, message.entity);
   if (form === null) return message;
   if (hasUntrustedParts && form.mayChangeStructure) return null;
-  const encoded = parseContentChunks(form.pieces, scratchFolder);
+  const encoded = parseContentChunks(form.chunks, scratchFolder);
   const originals = form.unsigned.map((entity) => ({ octets: message.octets, entity }));
   const whole = encoded && withSignedOriginals(encoded, originals);
   return whole && { ...whole, ...(originals.length > 0 && { signatureRemoved: true }) };
@@ -270,7 +273,7 @@ function normaliseLineEndings(
 /** A hash for deduplicating versions with the same bytes and verdict. */
 function hashVersion(version: MessageVersion): string {
   const hash = createHash('sha256').update(JSON.stringify(version.verdict));
-  if (version.opened) for (const chunk of version.octets.chunks()) hash.update(chunk);
+  if (version.isUnwrapped) for (const chunk of version.octets.chunks()) hash.update(chunk);
   return hash.digest('base64');
 }
 

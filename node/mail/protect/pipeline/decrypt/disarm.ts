@@ -37,7 +37,7 @@ export function disarmContent(
     isPackedWinmail(part) && containsRichText(message.octets, part);
   const result = disarmMessage(message.octets, message.entity, isOpaque);
   if (result === null) return message;
-  let parsed = parseContentChunks(result.pieces, scratchFolder);
+  let parsed = parseContentChunks(result.chunks, scratchFolder);
   if (parsed && result.originals.length > 0)
     parsed = parseContent(attachFiles(parsed.octets, parsed.entity, result.originals, newBoundary));
   return parsed && { ...message, ...parsed, ...(result.isAltered && { disarmed: true }) };

@@ -24,7 +24,7 @@ export async function offerForFirstUse(
   const key = signingKey ?? offeredKeys.find(({ technology }) => technology === 'openpgp') ?? offeredKeys[0];
   if (!key) return null;
   const id = `${key.technology}/${key.fingerprint}`;
-  if (!(await callMain('wantsFirstUse', { address: from, id }))) return null;
+  if (!(await callMain('isEligibleForFirstUse', { address: from, id }))) return null;
   const report = (outcome: FirstUseOutcome): FirstUseReport => ({ key: id, outcome });
   if (!signature || !signingKey) return report('not-signed');
   if (signature.weak.length > 0) return report('unusable');
@@ -34,7 +34,7 @@ export async function offerForFirstUse(
     spoolId: message.header.spoolId,
     messageId: firstValue(message.entity.header, 'message-id'),
   };
-  return report(await callMain('firstUse', { address: from, key, ...dkim, mail: messageRef }));
+  return report(await callMain('trustOnFirstUse', { address: from, key, ...dkim, messageRef }));
 }
 
 type Signature = Extract<LayerReport, { kind: 'signed' }>;
@@ -61,5 +61,5 @@ function findSigningKey(
   const included = offeredKeys.find(
     (key) => key.technology === technology && key.fingerprint === fingerprint,
   );
-  return included ?? (technology === 'openpgp' ? { technology, fingerprint, sent: null } : undefined);
+  return included ?? (technology === 'openpgp' ? { technology, fingerprint, receivedKey: null } : undefined);
 }

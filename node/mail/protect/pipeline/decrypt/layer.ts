@@ -58,7 +58,7 @@ export interface UnwrapContext {
   /** The canonical From address; null unless there is exactly one. */
   readonly from: string | null;
   /** Recorded as the origin of imported certificates and keys. */
-  readonly mail: MessageRef;
+  readonly messageRef: MessageRef;
   /** The Sender address (RFC 5322 §3.6.2); null if absent or the same as From. */
   readonly sender: string | null;
   readonly atMs: number;
@@ -68,7 +68,7 @@ export interface UnwrapContext {
   /** Collects the untrusted keys in the message, for trust on first use. */
   readonly offeredKeys?: OfferedKey[];
   /** Collects the text beside the protected data of the layers that were removed. */
-  readonly outsideTexts: Set<string>;
+  readonly unprotectedTexts: Set<string>;
   /** The weak S/MIME ciphers that the rule set allows for decryption. */
   readonly weakCiphers: readonly WeakCipher[];
   /** Verify signatures but decrypt nothing. Set for a part next to untrusted HTML. */

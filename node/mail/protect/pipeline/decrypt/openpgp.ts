@@ -15,12 +15,12 @@ import type { LayerReport } from '#domain/mail/structure/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { isArmoured } from '#node/formats/crypto/openpgp/armour.ts';
 import { type Source, toChunks } from '#node/formats/crypto/openpgp/chunks.ts';
-import { type InlinePiece, openInline } from '#node/formats/crypto/openpgp/inline.ts';
+import { decryptAndVerifyInline, type InlineSegment } from '#node/formats/crypto/openpgp/inline.ts';
 import {
+  type DecryptionRequest,
   type DecryptionResult,
+  decryptAndVerifyToScratch,
   failedReport,
-  type OpenRequest,
-  openToScratch,
 } from '#node/formats/crypto/openpgp/open.ts';
 import { type FindSigners, verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
 import { ciphertextDigest } from '../content/ciphertexts.ts';
@@ -46,7 +46,7 @@ function createSignerLookup(context: UnwrapContext): FindSigners {
   };
 }
 
-function buildDecryptRequest(message: Source, context: UnwrapContext): OpenRequest {
+function buildDecryptRequest(message: Source, context: UnwrapContext): DecryptionRequest {
   const { resolveKeys } = context;
   return {
     message,
@@ -64,7 +64,7 @@ const bodySource = (part: MailContent): Source =>
   getCachedBody(part) ?? (() => decodedBody(part.octets, part.entity));
 
 const decryptToScratch = (message: Source, context: UnwrapContext): Promise<DecryptionResult<Octets>> =>
-  openToScratch(buildDecryptRequest(message, context), () => createLayerScratch(context));
+  decryptAndVerifyToScratch(buildDecryptRequest(message, context), () => createLayerScratch(context));
 
 /** The first part holds the version, the second the message (RFC 3156 §4). */
 export async function decryptPgpMime(
@@ -183,7 +183,7 @@ export async function unwrapInlinePgp(
   if (!hasArmourMark(part.octets, part.entity)) return null;
   const text = concatChunks(decodedBody(part.octets, part.entity));
   const { message: _, ...request } = buildDecryptRequest(text, context);
-  const inline = await openInline({ ...request, text });
+  const inline = await decryptAndVerifyInline({ ...request, text });
   if (!inline) return null;
   const layers: LayerReport[] = [];
   // A reply that quotes signed text does not have a bad signature. It is treated as unsigned, without a warning.
@@ -219,7 +219,7 @@ export async function unwrapInlinePgp(
 
 /** Armour in a body usually holds text. Scripts also put a file there (`gpg -ea | mail`), and webmail add-ons a MIME entity. */
 function buildInlineEntity(
-  { content, fileName = '', layers }: Extract<InlinePiece, { kind: 'opened' }>,
+  { content, fileName = '', layers }: Extract<InlineSegment, { kind: 'opened' }>,
   charset: string | null,
   isWhole: boolean,
 ): Iterable<Uint8Array> {

@@ -16,8 +16,8 @@ const EDGE_BYTES = 128;
 const BASE64_LINE = /^[A-Za-z0-9+/]*={0,2}$/;
 
 /** Call it for each entity that is replaced by its content. The preamble is not kept: it only announces the format. */
-export function collectOutsideText(wrapper: MailContent, { outsideTexts }: UnwrapContext): void {
-  for (const text of findOutsideTexts(wrapper)) if (/[^\0- .]/.test(text)) outsideTexts.add(text);
+export function collectOutsideText(wrapper: MailContent, { unprotectedTexts }: UnwrapContext): void {
+  for (const text of findOutsideTexts(wrapper)) if (/[^\0- .]/.test(text)) unprotectedTexts.add(text);
 }
 
 function findOutsideTexts(wrapper: MailContent): string[] {

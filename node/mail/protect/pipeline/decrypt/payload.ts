@@ -56,8 +56,8 @@ export function toPayload(octets: Octets, settings: PayloadSettings): Payload | 
     return { mail: parsed, isSynthesised: false };
   // Otherwise, content beyond the header limits is just text, such as a long table without an empty line.
   if (parsed === null && beginsWithMimeField(octets)) return null;
-  const synthesise = (pieces: Iterable<Uint8Array>): Payload | null => {
-    const mail = parseContentChunks(pieces, scratch);
+  const synthesise = (chunks: Iterable<Uint8Array>): Payload | null => {
+    const mail = parseContentChunks(chunks, scratch);
     return mail && { mail, isSynthesised: true };
   };
   if (parsed !== null && hasMimeFields && !mayBeAltered) {

@@ -7,7 +7,7 @@
 
 import { createHash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
-import { addressKey, domainOf } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
@@ -38,7 +38,7 @@ export async function validateSigner(
   for (const der of [request.certificate, ...request.extraCertificates])
     hash.update(`${der.length} `).update(der);
   // A proven signing time is compared with revocation times, so it is not rounded.
-  const time = request.isTimeProven ? `at ${request.atMs}` : Math.floor(request.atMs / TIME_STEP_MS);
+  const time = request.hasTrustedTimeStamp ? `at ${request.atMs}` : Math.floor(request.atMs / TIME_STEP_MS);
   const key = `${validationRevision} ${request.purpose ?? ''} ${time} ${hash.digest('base64')}`;
   const cached = cache.get(key);
   if (cached) return cached;
@@ -86,7 +86,7 @@ export function bindSignatureToSender(layer: SignedLayer, { from, sender }: Unwr
   if (layer.signer === null) return from === null ? withoutUnconfirmed(layer) : layer;
   const { addresses, gatewayOf: gatewayDomain } = layer.signer;
   if (gatewayDomain !== undefined && layer.outcome === 'valid') {
-    const isGatewayDomain = from !== null && domainOf(from) === gatewayDomain;
+    const isGatewayDomain = from !== null && getDomain(from) === gatewayDomain;
     return isGatewayDomain
       ? { ...layer, outcome: 'gateway' }
       : { ...layer, outcome: 'not-verified', problem: from === null ? 'from-ambiguous' : 'address-mismatch' };
@@ -107,7 +107,7 @@ export function bindSignatureToSender(layer: SignedLayer, { from, sender }: Unwr
     return { ...boundLayer, problem: 'not-trusted' };
   if (layer.outcome !== 'valid' || fromIndex >= 0) return boundLayer;
   const isNamedGateway =
-    from !== null && addresses.some((address) => parseDomainKeysAddress(address) === domainOf(from));
+    from !== null && addresses.some((address) => parseDomainKeysAddress(address) === getDomain(from));
   const mismatch = isNamedGateway ? 'gateway-not-trusted' : 'address-mismatch';
   const problem = from === null ? 'from-ambiguous' : mismatch;
   const onBehalf = from !== null && matchIndex >= 0;

@@ -4,7 +4,7 @@
  * Plaintext goes to encrypted scratch space, where it is unreadable until the outcome is known.
  */
 
-import { addressKey, domainOf } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import { inspectForTransport, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
 import { sliceOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
@@ -12,13 +12,13 @@ import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { LayerReport, SignatureProblem, SignerIdentity } from '#domain/mail/structure/verdict.ts';
 import { detectCmsType } from '#node/formats/crypto/cms/cms-type.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
-import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import { decryptEnvelopedData } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readSigned, type SignedReport } from '#node/formats/crypto/cms/read-signed.ts';
 import type { RecipientCache } from '#node/formats/crypto/cms/recipient-cache.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { ciphertextDigest } from '../content/ciphertexts.ts';
 import type { MailContent } from '../content/content.ts';
-import { isMessageName } from '../content/protected-part.ts';
+import { hasSmimeMessageFileName } from '../content/protected-part.ts';
 import { createLayerScratch, getCachedBody, type LayerResult, type UnwrapContext } from './layer.ts';
 import { getPayloadSettings, toLayerResult, toPayload, unwrapSignedPart } from './payload.ts';
 import { announceSigner, pickReplyCertificate } from './report-signer.ts';
@@ -55,7 +55,7 @@ async function decryptEnveloped(
   const recipientCache = recipientCaches.get(message.entity) ?? {};
   recipientCaches.set(message.entity, recipientCache);
   const cached = getCachedBody(message);
-  const report = await openEnvelope({
+  const report = await decryptEnvelopedData({
     cms: cached ? () => [cached] : cms,
     recipientCache,
     keys: decryptCertificates.map((ownCertificate) => ({
@@ -110,7 +110,7 @@ async function unwrapOpaqueSigned(
   const payload = hasContent ? toPayload(scratch.octets(), getPayloadSettings(message, context)) : null;
   if (!payload) scratch.close();
   // `invoice.p7m` with anything but a MIME entity in it is a signed document.
-  if (payload?.isSynthesised && !isMessageName(message.entity))
+  if (payload?.isSynthesised && !hasSmimeMessageFileName(message.entity))
     return {
       layers: [],
       inner: null,
@@ -154,11 +154,11 @@ async function evaluateSignature(report: SignedReport, context: UnwrapContext): 
       certificate: signer.certificate.der,
       extraCertificates: report.certificates,
       ...(timeStamp?.outcome === 'valid'
-        ? ({ atMs: timeStamp.atMs, isTimeProven: true } as const)
+        ? ({ atMs: timeStamp.atMs, hasTrustedTimeStamp: true } as const)
         : { atMs: context.atMs }),
     };
     const response = await validateSigner(context.ports.callMain, request, context.validationRevision);
-    const fromDomain = context.from === null ? null : domainOf(context.from);
+    const fromDomain = context.from === null ? null : getDomain(context.from);
     const includesFromDomain = (domains: readonly string[] = []): boolean =>
       fromDomain !== null && domains.includes(fromDomain);
     const isGateway =
@@ -207,7 +207,7 @@ async function evaluateSignature(report: SignedReport, context: UnwrapContext): 
       signedAtMs: signer.signingTimeMs,
       replyCertificate: pickReplyCertificate(signer, report.certificates, context.from),
       ...(untrusted && { untrustedSigner: untrusted.der }),
-      mail: context.mail,
+      messageRef: context.messageRef,
     });
   }
   return isUnchecked ? withoutRevocationCheck(layer) : layer;
@@ -226,7 +226,9 @@ async function decompress(message: MailContent, cms: Source, context: UnwrapCont
   });
   budget.remainingBytes -= report.contentBytes;
   const payload =
-    report.outcome === 'opened' ? toPayload(scratch.octets(), getPayloadSettings(message, context)) : null;
+    report.outcome === 'decompressed'
+      ? toPayload(scratch.octets(), getPayloadSettings(message, context))
+      : null;
   if (!payload) scratch.close();
   const layers: LayerReport[] = [{ kind: 'compressed', technology: 'smime' }];
   return { layers, inner: payload?.mail ?? null, replacesContent: payload !== null };

@@ -55,7 +55,7 @@ export async function buildBounce(
     to: isExternalSender ? (addresses[0] ?? sender) : sender, // An external sender sees the domain that they wrote to.
     language: message.senderLanguage ?? 'en',
   });
-  const pieces = buildDsn({
+  const chunks = buildDsn({
     kind: 'failed',
     languages: reportLanguages(message.senderLanguage),
     reportingMta: ports.settings.hostname,
@@ -98,7 +98,7 @@ export async function buildBounce(
     dsn: {},
   };
   const header = buildQueueHeader(message, queueId, envelope, message.header.session.zone, 'dsn');
-  return { header, pieces, writtenBy: 'gateway' };
+  return { header, chunks, writtenBy: 'gateway' };
 }
 
 function formatBounceReason({

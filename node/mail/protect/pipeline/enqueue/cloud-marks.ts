@@ -38,7 +38,7 @@ async function withLoopMarks(
     ),
   );
   if (destinations.size === 0) return copy;
-  const { header, pieces } = peekHeader(copy.pieces);
+  const { header, pieces: chunks } = peekHeader(copy.chunks);
   const marks: Record<string, string> = {};
   if (header !== null) {
     for (const destination of destinations) {
@@ -47,12 +47,12 @@ async function withLoopMarks(
       );
     }
   }
-  return { ...copy, header: { ...copy.header, cloud: { out: routing.out, marks } }, pieces };
+  return { ...copy, header: { ...copy.header, cloud: { out: routing.out, marks } }, chunks };
 }
 
 /** Reads the header from a lazily generated message, and returns it with an iterable over the whole message. */
-function peekHeader(pieces: Iterable<Uint8Array>): { header: Header | null; pieces: Iterable<Uint8Array> } {
-  const rest = pieces[Symbol.iterator]();
+function peekHeader(chunks: Iterable<Uint8Array>): { header: Header | null; pieces: Iterable<Uint8Array> } {
+  const rest = chunks[Symbol.iterator]();
   let head = Buffer.alloc(0);
   while (head.length < HEADER_BYTES_MAX && !head.includes(HEADER_END)) {
     const next = rest.next();

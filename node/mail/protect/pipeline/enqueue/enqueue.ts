@@ -77,7 +77,11 @@ export async function enqueueMessage(
     const envelope = {
       ...header.envelope,
       recipients: outgoing.recipients.map((recipient) => ({
-        ...withReentry(withReportedAddress(recipient, message, ports), message, outgoing.plannedFor[0]),
+        ...withReentry(
+          withReportedAddress(recipient, message, ports),
+          message,
+          outgoing.originalRecipients[0],
+        ),
         // The sender is unaware of this copy, and a later server's DSN would reveal it (RFC 3461 §4.1).
         ...(outgoing.isExtraCopy && { notify: ['NEVER'] as const }),
       })),
@@ -105,19 +109,19 @@ export async function enqueueMessage(
     };
     const copy: OutgoingCopy = {
       header: tlsLevel ? bindToTls(baseHeader, tlsLevel) : baseHeader,
-      pieces: outgoing.pieces,
+      chunks: outgoing.chunks,
       untouched: outgoing.copy.untouched,
       ...(message.facts.zone === 'inside'
         ? { writtenBy: findAuthorDomain(message) }
-        : { checked: message.checked ?? null }),
+        : { authResults: message.authResults ?? null }),
     };
-    const followUp = outgoing.follows === undefined ? null : bufferIfSmall(copy);
+    const followUp = outgoing.mailboxCopyIndex === undefined ? null : bufferIfSmall(copy);
     const serverCopies = outgoing.mailbox
       ? buildMailboxCopies(copy, outgoing.mailbox, message, followUps.get(outgoing.index), ports)
       : [];
     if (outgoing.mailbox) copies.push(...serverCopies);
-    else if (followUp?.isSmall && outgoing.follows !== undefined)
-      followUps.set(outgoing.follows, followUp.copy);
+    else if (followUp?.isSmall && outgoing.mailboxCopyIndex !== undefined)
+      followUps.set(outgoing.mailboxCopyIndex, followUp.copy);
     else copies.push(followUp?.copy ?? copy);
     const replicaIds = toQueueIds(serverCopies.slice(1));
     entries.set(outgoing, {
@@ -126,21 +130,22 @@ export async function enqueueMessage(
     });
     if (outgoing.mailbox) neededNotices.addNotification(outgoing, serverCopies[0]?.followedBy?.[0]);
     const deliveredTo = new Set(addresses);
-    for (const planned of outgoing.plannedFor) {
+    for (const plannedRecipient of outgoing.originalRecipients) {
       // `outgoing.copy` belongs to the group's first recipient.
       const plannedCopy = plans
-        .get(planned)
+        .get(plannedRecipient)
         ?.copies.find(
-          ({ deliverTo }) => deliveredTo.has(deliverTo) && !(outgoing.isExtraCopy && deliverTo === planned),
+          ({ deliverTo }) =>
+            deliveredTo.has(deliverTo) && !(outgoing.isExtraCopy && deliverTo === plannedRecipient),
         );
       const { deliverTo } = plannedCopy ?? outgoing.copy;
-      const list = byRecipient.get(planned) ?? [];
-      byRecipient.set(planned, list);
+      const list = byRecipient.get(plannedRecipient) ?? [];
+      byRecipient.set(plannedRecipient, list);
       list.push({
         queueId,
         deliverTo,
         protection: formatProtectionLabel(outgoing.copy),
-        ...traceWebmailCopy(outgoing, plans.get(planned)),
+        ...traceWebmailCopy(outgoing, plans.get(plannedRecipient)),
         ...(replicaIds.length > 0 && { replicaIds }),
       });
     }
@@ -155,7 +160,7 @@ export async function enqueueMessage(
     buildNoticeCopy(message, notice, message.outgoing.length + 1 + i, ports),
   );
   neededNotices.addPasswords(message.notices, notices);
-  if (report) notices.push({ ...report, pieces: [...report.pieces] });
+  if (report) notices.push({ ...report, chunks: [...report.chunks] });
   copies.push(...notices);
   // Idempotent steps come first: a queued copy is sent right away, and a retry would send it again.
   const { layout } = ports.settings;
@@ -206,15 +211,15 @@ const toQueueIds = (copies: readonly OutgoingCopy[]): string[] => copies.map(({ 
  * Only the first copy can bounce to the sender; a failure on another server alerts an administrator.
  */
 function buildMailboxCopies(
-  { header, pieces }: OutgoingCopy,
-  { servers, delivery, headerBytes, announcement }: MailboxCopy,
+  { header, chunks }: OutgoingCopy,
+  { servers, delivery, headerBytes, notification }: MailboxCopy,
   message: ProtectedMail,
   followUp: OutgoingCopy | undefined,
   ports: PipelinePorts,
 ): OutgoingCopy[] {
   // The notification has a fixed index, so that a gateway that rebuilds only some copies knows whether it was sent.
-  const notifications = announcement
-    ? [buildNoticeCopy(message, { ...announcement, reportQuotesOriginal: true }, 0, ports)]
+  const notifications = notification
+    ? [buildNoticeCopy(message, { ...notification, reportQuotesOriginal: true }, 0, ports)]
     : [];
   const followedBy = followUp ? [...notifications, followUp] : notifications;
   const ids = servers.map((server, i) => (i > 0 ? `${header.queueId}.${server}` : header.queueId));
@@ -228,7 +233,7 @@ function buildMailboxCopies(
       ...(i > 0 && { queueId: ids[i] as string, kind: 'copy' as const }),
       webmail: { server, delivery, headerBytes, beside: ids.filter((_, other) => other !== i) },
     },
-    pieces,
+    chunks,
     ...(followedBy.length > 0 && { followedBy }),
   }));
 }
@@ -239,11 +244,11 @@ function buildMailboxCopies(
  */
 function findAuthorDomain({ from, facts: { author } }: ProtectedMail): OutgoingCopy['writtenBy'] {
   if (!from || !author) return null;
-  const domain = domainOf(from);
-  return domain === domainOf(author) ? { domain } : null;
+  const domain = getDomain(from);
+  return domain === getDomain(author) ? { domain } : null;
 }
 
-const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
+const getDomain = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
 
 /** Records the notices sent now, so that they are not repeated when the message is released. */
 export function withNotified({ header, notices }: ProtectedMail): SpoolHeader {
@@ -316,7 +321,7 @@ function buildNoticeCopy(
   index: number,
   ports: PipelinePorts,
 ): OutgoingCopy {
-  const { key, kind, sender, to, zone, pieces } = notice;
+  const { key, kind, sender, to, zone, chunks } = notice;
   const queueId = deriveEntryId(message, index, [to, key]);
   const recipient: EnvelopeRecipient =
     kind === 'notice' ? { address: to, notify: ['NEVER'] } : withReentry({ address: to }, message, to);
@@ -341,7 +346,7 @@ function buildNoticeCopy(
       ...routeOption(ownCopy),
       ...(ownCopy && requiresVerifiedRoute(message, ports) && { verifiesApprovedRoute: true }),
     },
-    pieces,
+    chunks,
     ...(isWrittenByGateway && { writtenBy: 'gateway' }),
   };
 }
@@ -386,15 +391,15 @@ const requiresVerifiedRoute = (message: ProtectedMail, ports: PipelinePorts): bo
 
 /** Whether a copy is small enough to be stored in another's queue header. The returned copy is readable in either case. */
 function bufferIfSmall(copy: OutgoingCopy): { readonly isSmall: boolean; readonly copy: OutgoingCopy } {
-  const pieces = copy.pieces[Symbol.iterator]();
+  const chunks = copy.chunks[Symbol.iterator]();
   const buffered: Uint8Array[] = [];
   for (let bytes = 0; bytes <= FOLLOW_UP_BYTES_MAX; ) {
-    const next = pieces.next();
-    if (next.done) return { isSmall: true, copy: { ...copy, pieces: buffered } };
+    const next = chunks.next();
+    if (next.done) return { isSmall: true, copy: { ...copy, chunks: buffered } };
     buffered.push(Uint8Array.prototype.slice.call(next.value));
     bytes += next.value.length;
   }
-  return { isSmall: false, copy: { ...copy, pieces: prependChunks(buffered, pieces) } };
+  return { isSmall: false, copy: { ...copy, chunks: prependChunks(buffered, chunks) } };
 }
 
 /** Marks online PDF copies as unsent: without the first run's outcome, the password and thus the mailbox may differ. */

@@ -12,10 +12,10 @@ import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { parseAuthorClaim } from '#domain/mail/author-claim.ts';
 import { findVisibleRecipients } from '#domain/mail/classify.ts';
-import type { ReceivedMail } from '#domain/mail/stages.ts';
+import type { ReceivedMessage } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
-import type { MailReport, RecipientReport } from '../contracts/report.ts';
+import type { MessageReport, RecipientReport } from '../contracts/report.ts';
 import { buildBounce } from './bounce-report.ts';
 import { writeToQuarantine } from './quarantine.ts';
 
@@ -24,10 +24,10 @@ const NO_SENDER = 'it cannot be bounced: it has no sender';
 const NOTIFY_NEVER = 'it cannot be bounced: its sender wants no reports';
 
 export async function bounceManually(
-  { header, octets }: ReceivedMail,
+  { header, octets }: ReceivedMessage,
   { text }: NonNullable<SpoolHeader['sendBack']>,
   ports: Pick<PipelinePorts, 'settings' | 'callMain' | 'queue' | 'progressEntries'>,
-): Promise<MailReport> {
+): Promise<MessageReport> {
   const { envelope, session, spoolId } = header;
   const started = performance.now();
   const entity = parseHeaderOnly(octets);
@@ -99,7 +99,7 @@ function parseHeaderOnly(octets: Octets): MimeEntity {
   const header = head.subarray(0, ends.length > 0 ? Math.min(...ends) + 2 : head.length);
   for (const bytes of [header, Buffer.alloc(0)]) {
     const parsed = parseMime(toOctets(bytes));
-    if (parsed.kind === 'continue') return parsed.mail;
+    if (parsed.kind === 'continue') return parsed.value;
   }
   throw new Error('cannot parse an empty header');
 }

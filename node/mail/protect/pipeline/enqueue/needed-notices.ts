@@ -13,11 +13,11 @@ export class NeededNotices {
   }
 
   /** `followUp` is the first entry that follows the webmail copy: its notification, if it has one. */
-  addNotification({ mailbox, plannedFor }: OutgoingMail, followUp: OutgoingCopy | undefined): void {
-    const to = mailbox?.announcement?.to;
+  addNotification({ mailbox, originalRecipients }: OutgoingMail, followUp: OutgoingCopy | undefined): void {
+    const to = mailbox?.notification?.to;
     const notices: QueuedNotice[] =
       to && followUp ? [{ purpose: 'notification', queueId: followUp.header.queueId, to }] : [];
-    this.#add(plannedFor, notices);
+    this.#add(originalRecipients, notices);
   }
 
   /** `entries` are the queue entries of `notices`, in the same order. */

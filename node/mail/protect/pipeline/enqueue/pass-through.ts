@@ -23,7 +23,7 @@ import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { extractOnHoldParts } from '#node/cluster/shadow/protocol/progress.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
-import { ALREADY_PROCESSED, type MailReport } from '../contracts/report.ts';
+import { ALREADY_PROCESSED, type MessageReport } from '../contracts/report.ts';
 import type { PolicyContext, PolicySnapshot } from '../contracts/requests.ts';
 import { addLoopMarks } from './cloud-marks.ts';
 
@@ -34,9 +34,9 @@ export async function passUnchanged(
   message: ClassifiedMail,
   { facts, policy }: PolicyContext<PolicySnapshot>,
   ports: Pick<PipelinePorts, 'keys' | 'queue' | 'progressEntries'>,
-): Promise<MailReport | null> {
+): Promise<MessageReport | null> {
   const { header, octets } = message;
-  const reason = await passThroughReason(message, facts.cloud ?? NO_ROUTING, policy.book.book, ports);
+  const reason = await passThroughReason(message, facts.cloud ?? NO_ROUTING, policy.ruleSet.source, ports);
   if (reason === null) return null;
   const { spoolId, session, envelope } = header;
   const { recipients, sender } = envelope;
@@ -54,7 +54,7 @@ export async function passUnchanged(
     traceId: spoolId,
     ...(addresses.some((address) => onHold.has(address)) && { onHold: true as const }),
   } as const;
-  const copies = await addLoopMarks([{ header: queued, pieces: octets.chunks() }], facts.cloud, ports.keys);
+  const copies = await addLoopMarks([{ header: queued, chunks: octets.chunks() }], facts.cloud, ports.keys);
   if (!ports.progressEntries.has(queueId)) await ports.queue.write(copies);
   return {
     spoolId,

@@ -15,7 +15,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import {
-  buildHoldId,
+  buildQuarantineId,
   type QuarantineMetadata,
   quarantineFilePath,
   writeSidecar,
@@ -42,7 +42,7 @@ export async function writeToQuarantine(
 ): Promise<QuarantineMetadata> {
   mkdirSync(layout.spoolQuarantine, { recursive: true, mode: FOLDER_MODE });
   const addresses = recipients.map((recipient) => recipient.address);
-  const holdId = buildHoldId(header.spoolId, addresses);
+  const holdId = buildQuarantineId(header.spoolId, addresses);
   const path = quarantineFilePath(layout, holdId);
   const envelope = { ...header.envelope, recipients };
   await writeSealed(

@@ -49,7 +49,7 @@ export async function reconstructDecisions(
       for (const { address } of message.header.envelope.recipients) decisions.set(address, UNKNOWN_DECISION);
     return decisions;
   }
-  const getRuleSet = (recipient: string): CompiledRuleSet => context.getPolicy(recipient).book;
+  const getRuleSet = (recipient: string): CompiledRuleSet => context.getPolicy(recipient).ruleSet;
   const accepted = { ...message, ...context.mail, facts: { ...message.facts, ...context.mail.facts } };
   const searched = await withRequiredContent(accepted, getRuleSet, ports.callMain);
   const plans = planMessage(await withTlsFacts(searched, context, ports), getRuleSet);

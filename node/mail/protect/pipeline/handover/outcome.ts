@@ -74,8 +74,8 @@ export function describeOutcome(
   const { groupCount } = rewritten;
   const getResult = indexRecipientResults(mail);
   const queued = new Map<string, QueuedCopy[]>();
-  for (const { pass, index: group, plannedFor } of rewritten.groups) {
-    for (const address of new Set(plannedFor)) {
+  for (const { pass, index: group, originalRecipients } of rewritten.groups) {
+    for (const address of new Set(originalRecipients)) {
       const copies = getResult(address).copies.filter(({ index }) => index % groupCount === group);
       const queueIds = copies.flatMap((copy) => entries.get(copy)?.queueIds ?? []);
       if (queueIds.length === 0) continue;
@@ -94,7 +94,7 @@ export function describeOutcome(
     decision: decisions.get(plan.recipient),
     queued: queued.get(plan.recipient) ?? [],
     held: quarantineByAddress.get(plan.recipient),
-    isDecrypted: mail.versions.get(plan.recipient)?.opened ?? false,
+    isDecrypted: mail.versions.get(plan.recipient)?.isUnwrapped ?? false,
     access: describeAccess(rewritten, plan.recipient),
   }));
   return { header, groupCount, recipients, record, positions };

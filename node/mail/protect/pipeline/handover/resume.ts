@@ -150,7 +150,7 @@ function toResumedPlan({ original, copies }: ResumedRecipient): RecipientPlan {
 
 function canRebuild(copy: Copy, { plan, isDecrypted }: RecipientOutcome, message: DecryptedMail): boolean {
   // Content that could not be decrypted at first has been neither searched nor scanned.
-  if (copy.decrypt && !isDecrypted && message.versions.get(plan.recipient)?.opened) return false;
+  if (copy.decrypt && !isDecrypted && message.versions.get(plan.recipient)?.isUnwrapped) return false;
   const { encrypt, toClient } = copy.protection;
   const reader = message.recipientFacts.get(keyOwner(copy, plan.recipient));
   if (copy.linksFiles && !reader?.possible.webmail) return false;
@@ -187,7 +187,7 @@ function withOriginalIndexes(
   );
   const renumber = (group: CopyGroup): CopyGroup => ({
     ...group,
-    index: copies.get(group.plannedFor[0]!)![group.pass]!.group,
+    index: copies.get(group.originalRecipients[0]!)![group.pass]!.group,
   });
   return { ...message, groups: message.groups.map(renumber), groupCount };
 }

@@ -62,9 +62,9 @@ function isEncrypted(plan: RecipientPlan): boolean {
 /** Returns at most one marker. Thousands of invitations or key messages may not fit; the sender's notices always do. */
 export function sealNotices(header: SpoolHeader, notices: readonly OutgoingCopy[]): string[] {
   if (notices.length === 0) return [];
-  const stored = notices.map(({ pieces, ...notice }) => ({
+  const stored = notices.map(({ chunks, ...notice }) => ({
     ...notice,
-    text: Buffer.concat([...pieces]).toString('latin1'),
+    text: Buffer.concat([...chunks]).toString('latin1'),
   }));
   const sealed = seal(header, 'notices', stored);
   const essential = notices.filter((notice) => notice.header.kind !== 'mail');
@@ -90,7 +90,7 @@ export function listUnsentNotices(header: SpoolHeader, progressEntries: Readonly
   for (const { text, ...notice } of stored) {
     const { queueId } = notice.header;
     if (!progressEntries.has(queueId))
-      notices.set(queueId, { ...notice, pieces: [Buffer.from(text, 'latin1')] });
+      notices.set(queueId, { ...notice, chunks: [Buffer.from(text, 'latin1')] });
   }
   return [...notices.values()];
 }

@@ -4,7 +4,7 @@
  */
 
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { ReceivedMail } from '#domain/mail/stages.ts';
+import type { ReceivedMessage } from '#domain/mail/stages.ts';
 import type { PriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { extractOnHoldParts } from '#node/cluster/shadow/protocol/progress.ts';
 import { buildQueueId, type FollowUpMessage, type QueueHeader } from '#node/storage/queue/queue-header.ts';
@@ -36,9 +36,9 @@ export function packSystemMail(
   entries: readonly QueueCopy[],
   nowMs: number,
 ): SystemMailFile {
-  const stored = entries.map(({ header, pieces }) => ({
+  const stored = entries.map(({ header, chunks }) => ({
     header: renameHeader(header, spoolId),
-    mail: Buffer.concat([...pieces]).toString('base64'),
+    mail: Buffer.concat([...chunks]).toString('base64'),
   }));
   const content = Buffer.from(JSON.stringify(stored));
   const header: SpoolHeader = {
@@ -80,7 +80,7 @@ function renameHeader(header: QueueHeader, spoolId: string): QueueHeader {
 
 const toQueueCopy = ({ header, mail }: FollowUpMessage): QueueCopy => ({
   header,
-  pieces: [Buffer.from(mail, 'base64')],
+  chunks: [Buffer.from(mail, 'base64')],
 });
 
 interface UnsentSystemMail {
@@ -91,7 +91,7 @@ interface UnsentSystemMail {
 
 /** A follow-up is queued on its own if the entry before it has left, and its lifetime starts then. */
 export function listUnsentSystemMail(
-  { octets }: ReceivedMail,
+  { octets }: ReceivedMessage,
   progress: PriorProgress | null,
   nowMs: number,
 ): UnsentSystemMail {

@@ -10,7 +10,7 @@ import { type MailContent, parseContent } from '../content/content.ts';
 import { detectPartProtection } from '../content/protected-part.ts';
 import type { DecryptKeys, PolicySnapshot, RequestFacts } from '../contracts/requests.ts';
 import type { UnwrapPorts } from '../decrypt/layer.ts';
-import { type DecryptionOutcome, decryptOldMessage, hasPlaintext } from './decrypt-old-message.ts';
+import { type DecryptionOutcome, decryptStoredMessage, hasPlaintext } from './decrypt-stored-message.ts';
 import { findForwardedItems } from './forwarded-items.ts';
 import { normaliseSavedMessage } from './saved-message.ts';
 
@@ -56,7 +56,7 @@ export async function decryptArchived(
     const note = content ? 'not an email message' : 'its MIME structure exceeds the limits';
     return { facts: { outcome: 'unreadable', notes: [note] }, decrypted: null };
   }
-  const { version, outcome } = await decryptOldMessage(
+  const { version, outcome } = await decryptStoredMessage(
     {
       content,
       recipient,

@@ -19,9 +19,9 @@ import type { KeyResolver } from '../decrypt/layer.ts';
 import {
   type DecryptedMessage,
   type DecryptionOutcome,
-  decryptOldMessage,
+  decryptStoredMessage,
   hasPlaintext,
-} from './decrypt-old-message.ts';
+} from './decrypt-stored-message.ts';
 import { type ForwardedItem, findForwardedItems } from './forwarded-items.ts';
 
 /** Each costs private key operations, and all must finish within the time limit of one message. */
@@ -66,7 +66,11 @@ export async function decryptItems(
     };
     const decrypt = async (content: MailContent | null): Promise<DecryptedMessage | null> =>
       content &&
-      decryptOldMessage({ content, recipient: owner, header: mail.header, resolveKeys }, requestFacts, ports);
+      decryptStoredMessage(
+        { content, recipient: owner, header: mail.header, resolveKeys },
+        requestFacts,
+        ports,
+      );
     const message = await (item.kind === 'message'
       ? decrypt(parseContent(item.octets))
       : decryptPart(item, request, decrypt));

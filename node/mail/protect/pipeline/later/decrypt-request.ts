@@ -24,12 +24,12 @@ import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import { type Classified, classify } from '../classify/gather-facts.ts';
 import { buildNoticeMessageId, type PipelinePorts } from '../contracts/ports.ts';
-import type { MailReport, RecipientReport } from '../contracts/report.ts';
+import type { MessageReport, RecipientReport } from '../contracts/report.ts';
 import type { PolicySnapshot, RequestFacts } from '../contracts/requests.ts';
 import { enqueueMessage } from '../enqueue/enqueue.ts';
 import { composeNotice } from '../notify/compose-notice.ts';
 import { type DecryptedItem, decryptItems, ITEMS_MAX } from './decrypt-items.ts';
-import { hasPlaintext } from './decrypt-old-message.ts';
+import { hasPlaintext } from './decrypt-stored-message.ts';
 import { buildOwnerCopy, DECRYPT_MARK, type OwnerCopy } from './owner-copy.ts';
 
 const LABEL_CHARS_MAX = 100;
@@ -55,7 +55,7 @@ export async function prepareDecryptReply(
   parsed: ParsedMail,
   requestFacts: RequestFacts<PolicySnapshot>,
   ports: PipelinePorts,
-): Promise<(isRetry: boolean) => Promise<MailReport>> {
+): Promise<(isRetry: boolean) => Promise<MessageReport>> {
   const { request, owner } = await identifyOwner(parsed, requestFacts, ports);
   const result = await processRequest(parsed, request, owner, requestFacts, ports);
   return (isRetry) => enqueueReply(parsed, request, result, isRetry, ports);
@@ -67,7 +67,7 @@ async function enqueueReply(
   result: RequestOutcome,
   isRetry: boolean,
   ports: PipelinePorts,
-): Promise<MailReport> {
+): Promise<MessageReport> {
   const { facts, policy } = request;
   const { end, rule, reasons, results, notices } = result;
   const copies: RecipientReport['copies'][number][] = [];
@@ -231,7 +231,7 @@ async function buildReply(
   const t = noticeTexts(language);
   const key = `decrypt ${kind}`;
   const pause = quota.kind === 'pause' ? [t('decrypt.pause')] : [];
-  const pieces = await composeNotice(mail, ports, {
+  const chunks = await composeNotice(mail, ports, {
     kind: 'decrypt',
     language,
     from: `MAILER-DAEMON@${reportDomain(to, ports.settings.hostname, findOwningOrganisation(to, facts.domainOwners))}`,
@@ -246,5 +246,5 @@ async function buildReply(
     original: mail.entity.header,
     mark: DECRYPT_MARK,
   });
-  return [{ key, kind: 'notice', sender: null, to, zone: 'inside', pieces }];
+  return [{ key, kind: 'notice', sender: null, to, zone: 'inside', chunks }];
 }

@@ -22,7 +22,7 @@ import { withRequiredContent } from '../plan/search-content.ts';
 import { protectMessage } from '../protect/protect.ts';
 import { rewriteMessage } from '../rewrite/rewrite.ts';
 import { decideWithScan } from '../scan/scan.ts';
-import type { DecryptedMessage } from './decrypt-old-message.ts';
+import type { DecryptedMessage } from './decrypt-stored-message.ts';
 
 /** The value of NOTICE_HEADER in results and replies, which are never taken for requests. */
 export const DECRYPT_MARK = 'decrypt';
@@ -50,7 +50,7 @@ export async function buildOwnerCopy(
   itemIndex: number,
   ports: PipelinePorts,
 ): Promise<OwnerCopy> {
-  const getRuleSet = (recipient: string) => decrypted.getPolicy(recipient).book;
+  const getRuleSet = (recipient: string) => decrypted.getPolicy(recipient).ruleSet;
   const message = await withRequiredContent(decrypted.mail, getRuleSet, ports.callMain);
   const { plans } = await decideWithScan(
     withoutDelegates(message),

@@ -5,13 +5,13 @@ import { parseAutomaticMessage } from '#domain/mail/automatic-message.ts';
 import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import { parseNoticeMessageId } from '#node/storage/trace/notice-trace.ts';
-import type { MailReport } from '../contracts/report.ts';
+import type { MessageReport } from '../contracts/report.ts';
 
 export function detectBouncedNotice({
   header,
   octets,
   entity,
-}: ClassifiedMail): Pick<MailReport, 'bouncedNotice'> {
+}: ClassifiedMail): Pick<MessageReport, 'bouncedNotice'> {
   const { sender, recipients } = header.envelope;
   const bounce = sender === null ? parseAutomaticMessage(octets, entity, sender) : null;
   if (bounce?.kind !== 'bounce') return {};

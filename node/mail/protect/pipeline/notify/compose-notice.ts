@@ -25,10 +25,10 @@ export async function composeNotice(
 ): Promise<Uint8Array[]> {
   const { from, to, language, sign } = notice;
   const letterhead = await callMain('letterhead', { from, to, language });
-  const pieces = buildNotice({ ...notice, letterhead, nowMs: Date.now() });
-  if (!sign) return pieces;
+  const chunks = buildNotice({ ...notice, letterhead, nowMs: Date.now() });
+  if (!sign) return chunks;
   const signingKeys = await loadSigningKeys(message, from, sign, callMain);
-  return (await signNotice(pieces, sign.method, signingKeys, keys)) ?? pieces;
+  return (await signNotice(chunks, sign.method, signingKeys, keys)) ?? chunks;
 }
 
 /** A message does not wait for the event log only so that its notification can be signed. */
@@ -88,7 +88,7 @@ export async function prepareLaterNotices(
     if (!copies.some(causesNotices)) continue;
     const sign = getNoticeSigning(message, to);
     if (sign) await loadSigningKeys(message, from, sign, callMain);
-    await callMain('correspondence', {
+    await callMain('recordCorrespondence', {
       from,
       to,
       sign,

@@ -52,14 +52,14 @@ export async function buildKeyMessages(
     const withKeys = body && parseContent(attachFiles(body.octets, body.entity, files, newBoundary));
     if (!withKeys) throw new Error('cannot parse the generated key message');
     const sign = message.keyFiles.smime.length > 0 && keysApart?.includes('smime') ? 'smime' : 'openpgp';
-    const version = { ...withKeys, verdict: NO_PROTECTION, opened: false };
+    const version = { ...withKeys, verdict: NO_PROTECTION, isUnwrapped: false };
     const copy = signedCopy(recipient, sign);
     const to = [recipient];
     const recipients = [{ address: recipient }];
-    const group = { index: 0, pass: 0, copy, version, recipients, encryptTo: to, plannedFor: to };
+    const group = { index: 0, pass: 0, copy, version, recipients, encryptTo: to, originalRecipients: to };
     const signed = await signers[sign](version, group, []);
-    const pieces = [concatChunks('pieces' in signed ? signed.pieces : withKeys.octets.chunks())];
-    messages.push({ key, kind: 'mail', sender: owner, to: recipient, zone: 'outside', pieces });
+    const chunks = [concatChunks('chunks' in signed ? signed.chunks : withKeys.octets.chunks())];
+    messages.push({ key, kind: 'mail', sender: owner, to: recipient, zone: 'outside', chunks });
   }
   return messages;
 }

@@ -54,7 +54,7 @@ export async function offerRecall(
 ): Promise<{ readonly messageId: string; readonly facts: RecallOffer } | null> {
   if (!isRecallable(message)) return null;
   const plans = new Map(message.plans.map((plan) => [plan.recipient, plan]));
-  const online = message.outgoing.flatMap(({ mailbox, copy, plannedFor: [recipient = ''] }) => {
+  const online = message.outgoing.flatMap(({ mailbox, copy, originalRecipients: [recipient = ''] }) => {
     const { item, record } = (mailbox?.delivery ?? {}) as Partial<Delivery>;
     const part = getOnlinePart(copy, plans.get(recipient));
     return item && record

@@ -21,7 +21,7 @@ export async function buildPdfInvitations(
     const { partnerLanguage: language, invitationLink: link, untilMs } = response;
     const key = `pdf-invitation ${to}`;
     const names = findDisplayNames(message, sender, to);
-    const pieces = await composeNotice(message, ports, {
+    const chunks = await composeNotice(message, ports, {
       kind: 'pdfInvitation',
       language,
       from: sender,
@@ -38,7 +38,7 @@ export async function buildPdfInvitations(
       original: message.entity.header,
       sign: getNoticeSigning(message, to),
     });
-    invitations.push({ key, kind: 'mail', sender, to, zone: 'outside', pieces, reportQuotesOriginal: true });
+    invitations.push({ key, kind: 'mail', sender, to, zone: 'outside', chunks, reportQuotesOriginal: true });
   }
   return invitations;
 }

@@ -60,7 +60,7 @@ export async function buildRuleAlerts(
       pause: quota.kind === 'pause' ? quota : null,
     });
     const messageId = buildNoticeMessageId(message, [key, to], ports);
-    const pieces = await composeNotice(message, ports, {
+    const chunks = await composeNotice(message, ports, {
       kind: 'alert',
       language,
       from: `MAILER-DAEMON@${reportDomain(to, ports.settings.hostname, findOwningOrganisation(to, facts.domainOwners))}`,
@@ -70,7 +70,7 @@ export async function buildRuleAlerts(
       mark: await computeAlertMac(messageId, ports),
     });
     const zone = isInternal ? 'inside' : 'outside';
-    notices.push({ key, kind: 'notice', sender: null, to, zone, pieces, ruleNotices });
+    notices.push({ key, kind: 'notice', sender: null, to, zone, chunks, ruleNotices });
   }
   return notices;
 }

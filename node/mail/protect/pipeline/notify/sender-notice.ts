@@ -44,7 +44,8 @@ export async function buildSenderNotices(
   if (sender === null) return [];
   const hasPasswordUpdate =
     [...access.passwords.values()].some(
-      ({ response }) => response.kind === 'deferred' || response.isNew || response.stated !== null,
+      ({ response }) =>
+        response.kind === 'deferred' || response.isNew || response.subjectPasswordProblem !== null,
     ) ||
     [...access.mailboxes.values()].some(({ response }) => response.kind === 'deferred' || response.isNew);
   const { pdfWaited = false } = message.header;
@@ -107,7 +108,7 @@ async function composeSenderNotice(
   const keySuffix =
     (pdfWaited ?? notified) ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}` : '';
   const key = `pdf-notice${keySuffix}${message.outgoing.length === 0 ? ' waiting' : ''}${formatNewPasswordIds(access)}`;
-  const writtenAtMs =
+  const sentAtMs =
     parseDateFieldMs(firstValue(message.entity.header, 'date') ?? '') ?? message.header.session.receivedAtMs;
   const getResult = indexRecipientResults(message);
   const isHidden = message.plans.some(({ asks }) => asks?.hidesSubject);
@@ -130,7 +131,7 @@ async function composeSenderNotice(
     // The author did not ask for the encryption, and must be able to tell which message is meant.
     subject: findings.length > 0 ? fullSubject : subject,
     timeZone: resolveTimeZone(ports.settings),
-    writtenAt: formatZonedTime(writtenAtMs, language, resolveTimeZone(ports.settings)),
+    sentAt: formatZonedTime(sentAtMs, language, resolveTimeZone(ports.settings)),
     recipients,
     customText: message.senderNotices?.[language].acknowledge,
     recall: offer?.facts,
@@ -138,9 +139,11 @@ async function composeSenderNotice(
     pausedUntilMs: access.pausedUntilMs,
     expiryProblem: webmailUrl === null ? undefined : findExpiryProblem(message),
     numberOutcome: access.numberOutcome ?? null,
-    subjectPasswordProblem: responses.find(({ stated }) => stated !== null)?.stated ?? null,
+    subjectPasswordProblem:
+      responses.find(({ subjectPasswordProblem }) => subjectPasswordProblem !== null)
+        ?.subjectPasswordProblem ?? null,
   });
-  const pieces = await composeNotice(message, ports, {
+  const chunks = await composeNotice(message, ports, {
     kind: 'acknowledge',
     language,
     from: gateway,
@@ -154,7 +157,7 @@ async function composeSenderNotice(
   const passwordRecipients = recipients
     .filter(({ outcome }) => needsPassword(outcome))
     .map(({ address }) => address);
-  return { key, kind: 'notice', sender: null, to: sender, zone: 'inside', pieces, passwordRecipients };
+  return { key, kind: 'notice', sender: null, to: sender, zone: 'inside', chunks, passwordRecipients };
 }
 
 /** Whether the recipient depends on a password that the sender is given now. */
@@ -236,7 +239,7 @@ function describePdfPassword({ response, password }: PdfAccess): NoticePassword 
 
 function describeMailboxPassword({ response, password }: MailboxAccess): NoticePassword {
   if (response.kind === 'ready' && response.isCodeOnly && !response.isNew) return { kind: 'code' };
-  if (response.kind !== 'ready' || response.isChosen) return { kind: 'chosen' };
+  if (response.kind !== 'ready' || response.hasOwnPassword) return { kind: 'chosen' };
   if (!response.isNew) return { kind: 'given' };
   if (password === null) return { kind: response.delivery === 'sms' ? 'sms' : 'messenger' };
   return { kind: 'disclosed', text: password, isRenewed: response.isRenewed };

@@ -84,7 +84,7 @@ function findSignedHeader(message: DecryptedMail, recipient: string): Header | n
   const version = message.versions.get(recipient);
   if (version?.verdict.signature !== 'valid') return null;
   const { entity, verdict } = version;
-  if (version.opened) return version.coversHeader ? entity.header : null;
+  if (version.isUnwrapped) return version.coversHeader ? entity.header : null;
   const [content] = entity.children; // A clear signature stays in the message.
   if (entity.contentType.value !== 'multipart/signed' || !content) return null;
   const { scheme, fields } = restoreHeader(message.entity.header, content, verdict.signer?.addresses ?? []);
@@ -117,7 +117,7 @@ function buildResponse(
 ): OutgoingNotice {
   const header = effectiveHeader(message, user);
   const to = parseSingleAddress(firstValue(header, 'reply-to')) ?? message.from!;
-  const pieces = buildChallengeResponse({
+  const chunks = buildChallengeResponse({
     original: header,
     from: user,
     to,
@@ -125,7 +125,7 @@ function buildResponse(
     nowMs: message.header.session.receivedAtMs,
     messageId: buildNoticeMessageId(message, [response], ports),
   });
-  return { key: 'challenge', kind: 'notice', sender: user, to, zone: 'outside', pieces };
+  return { key: 'challenge', kind: 'notice', sender: user, to, zone: 'outside', chunks };
 }
 
 /**

@@ -34,7 +34,7 @@ export function decideMessage(
   { facts, getPolicy }: PolicyContext<PolicySnapshot>,
   shouldRecord: boolean,
 ): DecidedMessage {
-  const getRuleSet = (recipient: string): PolicySnapshot['book'] => getPolicy(recipient).book;
+  const getRuleSet = (recipient: string): PolicySnapshot['ruleSet'] => getPolicy(recipient).ruleSet;
   if (!shouldRecord) return { plans: planMessage(message, getRuleSet), record: null };
   const view = buildDecisionView(message);
   const policies = new Set(view.recipients.map(({ address }) => getPolicy(address)));

@@ -52,7 +52,7 @@ async function search(
   const searches = new Map<string, ContentSearch[]>();
   for (const [organisation, members] of byOrganisation) {
     const drafts = (await loadDrafts(organisation, callMain)).map((draft) => {
-      const commands = commandFacts(wordsGiven, effectiveCommands(draft.book.commands));
+      const commands = commandFacts(wordsGiven, effectiveCommands(draft.source.commands));
       return { draft, draftFacts: { ...message.facts, ...commands } };
     });
     for (const recipient of members) {

@@ -64,7 +64,7 @@ export function toFirstDecision(
   const isMarked = message.facts.zone === 'inside' && isConfidential(ruleSet, message.facts, recipient, plan);
   return {
     rule,
-    passes: plan.passes ?? ruleSet.book.rules.find(({ name }) => name === rule)?.passes ?? [],
+    passes: plan.passes ?? ruleSet.source.rules.find(({ name }) => name === rule)?.passes ?? [],
     encrypted: encryptedCopies(plan),
     ...(isMarked && { isConfidential: true }),
   };

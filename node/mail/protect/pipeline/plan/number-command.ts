@@ -60,7 +60,7 @@ export async function storeSubjectNumber(
   // A quarantined message gets here again when it is released.
   if (copies.length === 0 && !conflictsWithOtherSenders(facts, command)) return null;
   const { spoolId } = message.header;
-  const outcome = await callMain('phoneNumber', {
+  const outcome = await callMain('recordPhoneNumber', {
     spoolId,
     sender: message.facts.author ?? '',
     recipient,

@@ -45,7 +45,7 @@ export async function planDelivery(
   const challenge = await respondToChallenge(message, plans, ports);
   plans = await handleRecall(message, challenge.plans, policyContext.facts, ports);
   plans = bounceRejectedReset(message, plans, policyContext.facts);
-  if (policyContext.facts.areMarksPresumed)
+  if (policyContext.facts.hasFallbackMarks)
     plans = plans.map((plan) => ({
       ...plan,
       reasons: [...plan.reasons, reason('step.conversationPresumed')],

@@ -22,9 +22,9 @@ type Ports = Pick<PipelinePorts, 'keys' | 'callMain' | 'settings'>;
 type Plans = readonly RecipientPlan[];
 
 const DELETED = { kind: 'deleted' } as const;
-const bounceEnd = (failure: FailureName) => ({ kind: 'back-to-sender', failure, text: '' }) as const;
+const bounceDisposition = (failure: FailureName) => ({ kind: 'back-to-sender', failure, text: '' }) as const;
 
-const endPlan = (plan: RecipientPlan, end: RecipientPlan['end'], reason: string): RecipientPlan => ({
+const withDisposition = (plan: RecipientPlan, end: RecipientPlan['end'], reason: string): RecipientPlan => ({
   ...plan,
   copies: [],
   end,
@@ -66,12 +66,12 @@ async function handleMessageToGateway(message: DecryptedMail, plans: Plans, port
   const gatewayPlans = new Set(plans.filter(isGateway));
   if (gatewayPlans.size === 0) return plans;
   const withOutcome = (end: RecipientPlan['end'], reason: string): Plans =>
-    plans.map((plan) => (gatewayPlans.has(plan) ? endPlan(plan, end, reason) : plan));
+    plans.map((plan) => (gatewayPlans.has(plan) ? withDisposition(plan, end, reason) : plan));
   if (author === null || !canAutoReply(message.header.envelope.sender, header))
     return withOutcome(DELETED, 'an automatic message to the address of the gateway');
   if (reference && (await isRequestAccepted(message, author, reference, ports)))
     return withOutcome(DELETED, 'a request to recall a webmail message');
-  const end = bounceEnd(reference ? 'not-recalled' : 'gateway-address');
+  const end = bounceDisposition(reference ? 'not-recalled' : 'gateway-address');
   return withOutcome(end, 'addressed to the gateway, but not a valid recall request');
 }
 
@@ -125,9 +125,13 @@ async function handleOutlookRecall(
       ...request,
       message: { topic, recipient, atMs: receivedAtMs },
     });
-    if (result === 'message') return endPlan(plan, DELETED, 'a request to recall a webmail message');
+    if (result === 'message') return withDisposition(plan, DELETED, 'a request to recall a webmail message');
     return result === 'none' && copies.some(({ protection }) => protection.encrypt === 'webmail')
-      ? endPlan(plan, bounceEnd('not-recalled'), 'a request to recall a message that is not in webmail')
+      ? withDisposition(
+          plan,
+          bounceDisposition('not-recalled'),
+          'a request to recall a message that is not in webmail',
+        )
       : plan;
   };
   const handled: RecipientPlan[] = [];
@@ -139,10 +143,10 @@ async function handleOutlookRecall(
 async function withoutRecalled({ header }: DecryptedMail, plans: Plans, { callMain }: Ports): Promise<Plans> {
   if (header.releasedAtMs === undefined && !header.pdfWaited) return plans;
   const recipients = plans.map(({ recipient }) => recipient);
-  const recalled = await callMain('recalledWhileWaiting', { spoolId: header.spoolId, recipients });
+  const recalled = await callMain('findRecalledRecipients', { spoolId: header.spoolId, recipients });
   return plans.map((plan) =>
     recalled.includes(plan.recipient)
-      ? endPlan(plan, DELETED, 'recalled by the sender before delivery')
+      ? withDisposition(plan, DELETED, 'recalled by the sender before delivery')
       : plan,
   );
 }

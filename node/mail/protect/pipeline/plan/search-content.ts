@@ -55,12 +55,16 @@ async function withDecryptedFiles<Mail extends MaybeDecrypted>(
 ): Promise<Mail> {
   const recipients = (message.header.portalCopy ? [] : message.header.envelope.recipients)
     .map(({ address }) => message.recipientFacts.get(address)!)
-    .filter((recipient) => needsDecryptedTypes(getRuleSet(recipient.address).book, message.facts, recipient));
+    .filter((recipient) =>
+      needsDecryptedTypes(getRuleSet(recipient.address).source, message.facts, recipient),
+    );
   if (recipients.length === 0) return message;
   const { detectFiles } = await import('#node/formats/inspection/detect-files.ts');
   const recipientFacts = new Map(message.recipientFacts);
   for (const [version, group] of Map.groupBy(recipients, ({ address }) => message.versions?.get(address))) {
-    const detectedFiles = version?.opened ? await detectFiles(version.octets, version.entity, documents) : [];
+    const detectedFiles = version?.isUnwrapped
+      ? await detectFiles(version.octets, version.entity, documents)
+      : [];
     for (const recipient of group) recipientFacts.set(recipient.address, { ...recipient, detectedFiles });
   }
   return { ...message, recipientFacts };

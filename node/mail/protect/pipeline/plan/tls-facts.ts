@@ -8,7 +8,7 @@ import { tlsBoundMarker } from '#node/cluster/shadow/protocol/progress.ts';
 import type { CallMain, PolicyContext } from '../contracts/requests.ts';
 import { type MaybeDecrypted, planMessage } from './decide.ts';
 
-type Context = Pick<PolicyContext<{ readonly book: CompiledRuleSet }>, 'facts' | 'getPolicy'>;
+type Context = Pick<PolicyContext<{ readonly ruleSet: CompiledRuleSet }>, 'facts' | 'getPolicy'>;
 
 /** `progressEntries` is what the previous owner of an adopted message has reported. */
 export async function withTlsFacts<Mail extends MaybeDecrypted>(
@@ -28,8 +28,8 @@ export async function withTlsFacts<Mail extends MaybeDecrypted>(
   const message = tlsRetries
     ? withFacts(classified, addresses, () => ({ retriesTls: true }))
     : withFacts(classified, bound, () => ({ wasBoundToTls: true }));
-  const getRuleSet = (address: string): CompiledRuleSet => getPolicy(address).book;
-  if (!addresses.some((address) => usesTls(getRuleSet(address).book))) return message;
+  const getRuleSet = (address: string): CompiledRuleSet => getPolicy(address).ruleSet;
+  if (!addresses.some((address) => usesTls(getRuleSet(address).source))) return message;
   // A trial run shows which recipients need a lookup: the probe records each address whose TLS level a rule reads.
   const needed = new Set<string>();
   const createProbe = (address: string): TlsFacts => ({
@@ -46,8 +46,8 @@ export async function withTlsFacts<Mail extends MaybeDecrypted>(
   const responses = new Map(
     await Promise.all(
       [...needed].map(async (address) => {
-        const isThroughCloud = cloud !== undefined && findCloudDestination(address, cloud) !== null;
-        return [address, await callMain('tlsMethod', { address, isThroughCloud })] as const;
+        const isCloudRouted = cloud !== undefined && findCloudDestination(address, cloud) !== null;
+        return [address, await callMain('tlsMethod', { address, isCloudRouted })] as const;
       }),
     ),
   );

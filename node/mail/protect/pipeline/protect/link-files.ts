@@ -50,8 +50,8 @@ export function linkFiles(
     address: group.encryptTo[0] ?? '',
   });
   const { link } = facts;
-  const pieces = replaceFilesWithLink(octets, entity, new Set(files), { text, link }, newBoundary);
-  const withLink = withContent(version, parseContentChunks(pieces, ports.settings.layout.scratch));
+  const chunks = replaceFilesWithLink(octets, entity, new Set(files), { text, link }, newBoundary);
+  const withLink = withContent(version, parseContentChunks(chunks, ports.settings.layout.scratch));
   return { withoutFiles: { ...group, version: withLink, filesLink: link }, mailboxCopy };
 }
 
@@ -65,7 +65,7 @@ function getAccountTarget(message: RewrittenMail, group: CopyGroup) {
     link: messageLink(response, messageItemName(message.header.spoolId, index)),
     untilMs: message.header.session.receivedAtMs + response.keepDays * DAY_MS,
     signIn: getMailboxSignInMethods(group.copy),
-    sender: response.isChosen ? null : response.sharedBy,
+    sender: response.hasOwnPassword ? null : response.sharedBy,
   };
 }
 

@@ -2,7 +2,12 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type SignInMethod, weakestSignIn } from '#domain/policy/sign-in-methods.ts';
 import type { ItemLink } from '#node/partners/webmail/protocol/delivery.ts';
-import { linkDigest, linkToken, sealCard, signGrant } from '#node/partners/webmail/protocol/message-link.ts';
+import {
+  encryptLinkPayload,
+  linkDigest,
+  linkToken,
+  signGrant,
+} from '#node/partners/webmail/protocol/message-link.ts';
 import { sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
 import type { MailboxResponse } from '../contracts/requests.ts';
 
@@ -43,7 +48,7 @@ export function buildMessageAccess(
     senderName: senderName.slice(0, NAME_CHARS_MAX).toWellFormed(),
     grant: signGrant(linkKey, { mailbox, opened, sender, signIn }),
   };
-  const link = { digest: linkDigest(token), card: sealCard(card, token) };
+  const link = { digest: linkDigest(token), card: encryptLinkPayload(card, token) };
   if (!codes || weakest === 'password') return { publicKey, token, fields: { link } };
   const sealedToken = sealToPublicKey(codes.publicKeys.email, Buffer.from(token)).toString('base64url');
   return { publicKey, token, fields: { signIn, link: { ...link, token: sealedToken } } };

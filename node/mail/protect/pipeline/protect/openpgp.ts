@@ -50,7 +50,7 @@ export function createOpenPgpProtector(plannedMessage: PlannedMail, ports: Pipel
         atMs,
       });
       const encryptedTo = keys.map((key) => `openpgp/${listFingerprints(key)[0]}`);
-      return { pieces: pgpEncrypted(inner.outerFields, newBoundary(), message), sevenBit: true, encryptedTo };
+      return { chunks: pgpEncrypted(inner.outerFields, newBoundary(), message), sevenBit: true, encryptedTo };
     } catch (error) {
       if (!(error instanceof OpenPgpError)) throw error;
       if (error.code === 'too-large') return { failure: 'message-too-large', detail: error.message };
@@ -64,7 +64,7 @@ const BUFFERED_BYTES_MAX = 128 * 1024;
 
 /** The content is read twice. A small one is kept, so that it is encoded only once. */
 const toSource = ({ octets }: MessageVersion, inner: InnerEntity): Source =>
-  octets.sizeBytes <= BUFFERED_BYTES_MAX ? concatChunks(inner.pieces()) : inner.pieces;
+  octets.sizeBytes <= BUFFERED_BYTES_MAX ? concatChunks(inner.chunks()) : inner.chunks;
 
 async function signOnly(
   version: MessageVersion,
@@ -76,11 +76,11 @@ async function signOnly(
   const content = toSource(version, inner);
   const { signature, micalg } = await signDetached(content, signer, atMs);
   const parameters = { protocol: 'application/pgp-signature', micalg, boundary: newBoundary() };
-  const pieces = multipartSigned(
+  const chunks = multipartSigned(
     inner.outerFields,
     parameters,
     toChunks(content),
     pgpSignaturePart([signature]),
   );
-  return { pieces, sevenBit: inner.sevenBit };
+  return { chunks, sevenBit: inner.sevenBit };
 }

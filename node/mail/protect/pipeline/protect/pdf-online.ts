@@ -13,9 +13,9 @@ import {
   type MailboxRecord,
   messageItemName,
 } from '#node/partners/webmail/protocol/delivery.ts';
-import { linkDigest, linkToken, sealCard } from '#node/partners/webmail/protocol/message-link.ts';
+import { encryptLinkPayload, linkDigest, linkToken } from '#node/partners/webmail/protocol/message-link.ts';
 import { sealMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
-import { PDF_LINK_PATH, type PdfCard } from '#node/partners/webmail/protocol/pdf-link.ts';
+import { PDF_LINK_PATH, type PdfLinkPayload } from '#node/partners/webmail/protocol/pdf-link.ts';
 import { unpackForPdf } from '../content/winmail.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { OnlineCopy, RewrittenMail } from '../contracts/rewritten-mail.ts';
@@ -111,10 +111,10 @@ function buildPasswordCopy(
   };
   const header = {
     ...commonHeader,
-    ...(response.reply && { answerAt: response.reply.address }),
+    ...(response.reply && { answerAt: response.reply.url }),
     ...(online.allowsReply && { replyAs: { address, proof } }),
   };
-  const card: PdfCard = {
+  const card: PdfLinkPayload = {
     mailbox: mailbox.name,
     sender,
     username,
@@ -123,10 +123,10 @@ function buildPasswordCopy(
     senderName: findDisplayNames(message, sender, address).fromName ?? '',
     isNumeric: response.origin === 'made' && /^\d+$/.test(password ?? ''),
   };
-  const link = token ? { link: { digest: linkDigest(token), card: sealCard(card, token) } } : {};
+  const link = token ? { link: { digest: linkDigest(token), card: encryptLinkPayload(card, token) } } : {};
   const item = { name, about: sealItemMetadata(name), atMs, expiresAtMs: untilMs, ...link };
   const sealed = sealForMailbox(version, header, { record, item }, settings.layout.scratch);
-  return { index, ...sealed, mailbox: { ...sealed.mailbox, servers, announcement: null } };
+  return { index, ...sealed, mailbox: { ...sealed.mailbox, servers, notification: null } };
 }
 
 async function buildAccountCopy(
@@ -142,13 +142,13 @@ async function buildAccountCopy(
   const copy = { ...group.copy, linksFiles: true, filesSignIn: online.accountSignIn } as const;
   const protect = createWebmailProtector({ ...message, mailboxes }, ports);
   const result = await protect(group.version, { ...group, index, copy }, []);
-  if (!('pieces' in result) || !result.mailbox) return null;
+  if (!('chunks' in result) || !result.mailbox) return null;
   const delivery = result.mailbox.delivery as Delivery;
   if (!delivery.item) return null;
   const item = { ...delivery.item, about: sealItemMetadata(delivery.item.name), expiresAtMs: online.untilMs };
   const mailbox = { ...result.mailbox, delivery: { ...delivery, item } };
   return {
-    copy: { index, pieces: result.pieces, sevenBit: result.sevenBit, mailbox },
+    copy: { index, chunks: result.chunks, sevenBit: result.sevenBit, mailbox },
     token: account.linkKey ? linkToken(account.linkKey, account.record.mailbox, item.name) : undefined,
   };
 }

@@ -18,7 +18,7 @@ import { forgotUrl } from '#node/partners/pdf-passwords/link-token.ts';
 import { type MailContent, parseContent, parseContentChunks } from '../content/content.ts';
 import { selectKeyFiles } from '../content/key-files.ts';
 import { unpackForPdf } from '../content/winmail.ts';
-import type { MakePdf, PipelinePorts } from '../contracts/ports.ts';
+import type { PipelinePorts, RenderPdf } from '../contracts/ports.ts';
 import type { FactsResponse, PdfPasswordResponse } from '../contracts/requests.ts';
 import type { ProtectionResult, Protector, RewrittenMail } from '../contracts/rewritten-mail.ts';
 import { findDisplayNames } from '../notify/compose-notice.ts';
@@ -43,8 +43,7 @@ export function createPdfProtector(
     if (access?.response.kind !== 'ready' || !access.password)
       throw new Error('no PDF password for the recipient');
     const { online, link = '' } = getOnlineLocation(message, group) ?? {};
-    const button =
-      online?.hasButton && ({ address: link, untilMs: online.untilMs, opensMessage: true } as const);
+    const button = online?.hasButton && ({ url: link, untilMs: online.untilMs, opensMessage: true } as const);
     const response = button ? { ...access.response, reply: button } : access.response;
     const content = unpackForPdf(version);
     const built = await buildCarrier(version, content, group, response, access.password);
@@ -55,11 +54,11 @@ export function createPdfProtector(
     // is started early, and would keep its images in memory.
     const canStreamLazily = content.entity === version.entity && group.filesLink === undefined;
     if (canStreamLazily && !sign && files.length === 0) return built;
-    const { pieces, ...rest } = built;
-    const carrierContent = withAttachments(parseContentChunks(pieces, ports.settings.layout.scratch), files);
+    const { chunks, ...rest } = built;
+    const carrierContent = withAttachments(parseContentChunks(chunks, ports.settings.layout.scratch), files);
     if (!carrierContent) throw new Error('cannot parse the generated carrier message');
-    if (!sign) return { ...rest, pieces: carrierContent.octets.chunks() };
-    const carrier = { ...carrierContent, verdict: version.verdict, opened: false };
+    if (!sign) return { ...rest, chunks: carrierContent.octets.chunks() };
+    const carrier = { ...carrierContent, verdict: version.verdict, isUnwrapped: false };
     const extras = built.note ? { note: built.note } : {};
     const copy = { ...group.copy, protection: { ...group.copy.protection, encrypt: null } };
     return { ...(await signers[sign](carrier, { ...group, copy }, [])), ...extras };
@@ -83,7 +82,7 @@ export function createPdfProtector(
       recipient: group.encryptTo[0] ?? '',
       reply: response.reply,
       files: group.filesLink
-        ? { address: group.filesLink, hasSamePassword: filesUsePdfPassword(group.copy) }
+        ? { url: group.filesLink, hasSamePassword: filesUsePdfPassword(group.copy) }
         : undefined,
       isOwnCopy: message.header.portalCopy !== undefined,
       attachOriginal: pdfPolicy.attachOriginal,
@@ -118,7 +117,7 @@ export function createPdfProtector(
     const note = result.fallbackReason !== null && {
       note: `PDF by the built-in renderer: ${result.fallbackReason}`,
     };
-    return { pieces: carrier, sevenBit: true, ...note };
+    return { chunks: carrier, sevenBit: true, ...note };
   }
 
   return protect;
@@ -131,7 +130,7 @@ function buildCarrierLinks(message: RewrittenMail, group: CopyGroup): NonNullabl
   if (token) return { read, forgot: `${read}?forgot` };
   return {
     read,
-    forgot: response?.kind === 'ready' && response.reply ? forgotUrl(response.reply.address) : undefined,
+    forgot: response?.kind === 'ready' && response.reply ? forgotUrl(response.reply.url) : undefined,
   };
 }
 
@@ -141,7 +140,7 @@ function withAttachments(carrier: MailContent | null, files: readonly SmallFile[
 }
 
 /** AES-128 accepts fewer passwords. One that was set before the policy required AES-128 falls back to AES-256. */
-async function makePdfWithFallback(makePdf: MakePdf, request: PdfRequest): Promise<PdfResult> {
+async function makePdfWithFallback(makePdf: RenderPdf, request: PdfRequest): Promise<PdfResult> {
   const result = await makePdf(request);
   return 'refused' in result ? makePdf({ ...request, algorithm: 'aes-256' }) : result;
 }

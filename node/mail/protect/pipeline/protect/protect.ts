@@ -137,8 +137,8 @@ async function protectCopies(
     quarantined.push({ recipient: findEnvelopeRecipient(message, address), reason, waitsFor: [] });
   // As in planning, the first step that fails ends the rule for its recipient.
   const failedRecipients = new Set(blocked.keys());
-  for (const planned of message.groups) {
-    const fullGroup = withoutFailedRecipients(planned, failedRecipients);
+  for (const plannedGroup of message.groups) {
+    const fullGroup = withoutFailedRecipients(plannedGroup, failedRecipients);
     if (fullGroup === null) continue;
     const files = linkFiles(message, fullGroup, ports);
     const group = files?.withoutFiles ?? fullGroup;
@@ -153,15 +153,15 @@ async function protectCopies(
           withoutTls(group),
           toClient ? recipients.map(withClientKeys) : recipients,
         )
-      : { pieces: group.version.octets.chunks(), sevenBit: false };
-    if ('pieces' in result) {
+      : { chunks: group.version.octets.chunks(), sevenBit: false };
+    if ('chunks' in result) {
       const zone = recipients.every((recipient) => recipient.isInternal) ? 'inside' : 'outside';
       const note = buildNote(group.version, method === null, result.note);
       const holdsFiles = files?.mailboxCopy === null;
       const online = await buildOnlineCopies(message, holdsFiles ? fullGroup : group, holdsFiles, ports);
       const linked = holdsFiles ? online[0] : files?.mailboxCopy;
-      const follows = linked && { follows: linked.index };
-      outgoing.push({ ...toOutgoing(group), zone, ...result, ...note, ...follows });
+      const mailboxLink = linked && { mailboxCopyIndex: linked.index };
+      outgoing.push({ ...toOutgoing(group), zone, ...result, ...note, ...mailboxLink });
       // The sender must learn if the only copy of the files cannot be delivered.
       for (const onlineCopy of online)
         outgoing.push({
@@ -176,10 +176,10 @@ async function protectCopies(
     } else if (group.copy.protectFor !== undefined) {
       // Start over and quarantine the recipient's own copy too; otherwise the sender would get a bounce for it.
       const reason = `cannot be forwarded to ${group.copy.deliverTo} as the rule says: ${result.detail}`;
-      const newlyBlocked = group.plannedFor.map((address) => [address, reason] as const);
+      const newlyBlocked = group.originalRecipients.map((address) => [address, reason] as const);
       return protectCopies(message, protectors, recipientKeys, ports, new Map([...blocked, ...newlyBlocked]));
     } else if (!isExtraDelegateCopy(message, group)) {
-      for (const address of group.plannedFor) {
+      for (const address of group.originalRecipients) {
         failedRecipients.add(address);
         const recipient = findEnvelopeRecipient(message, address);
         if (responsibleSender(message) !== null)
@@ -197,10 +197,10 @@ const withoutTls = (group: CopyGroup): CopyGroup =>
     ? { ...group, copy: { ...group.copy, protection: { ...group.copy.protection, encrypt: null } } }
     : group;
 
-const toOutgoing = ({ index, recipients, plannedFor, isExtraCopy, copy }: CopyGroup) => ({
+const toOutgoing = ({ index, recipients, originalRecipients, isExtraCopy, copy }: CopyGroup) => ({
   index,
   recipients,
-  plannedFor,
+  originalRecipients,
   copy,
   ...(isExtraCopy && { isExtraCopy }),
 });
@@ -220,16 +220,16 @@ async function buildLinkedFilesCopy(webmailCopy: CopyGroup, protect: Protector):
 /** Removes recipients whose rule has ended, or returns null if none remain. A shared destination is kept for the others. */
 function withoutFailedRecipients(group: CopyGroup, failedRecipients: ReadonlySet<string>): CopyGroup | null {
   const isActive = (address: string): boolean => !failedRecipients.has(address);
-  const plannedFor = group.plannedFor.filter(isActive);
-  if (plannedFor.length === group.plannedFor.length) return group;
-  if (plannedFor.length === 0) return null;
-  const planned = new Set(group.plannedFor);
-  const isDirect = group.recipients.every(({ address }) => planned.has(address));
+  const originalRecipients = group.originalRecipients.filter(isActive);
+  if (originalRecipients.length === group.originalRecipients.length) return group;
+  if (originalRecipients.length === 0) return null;
+  const plannedRecipients = new Set(group.originalRecipients);
+  const isDirect = group.recipients.every(({ address }) => plannedRecipients.has(address));
   const recipients = isDirect
     ? group.recipients.filter(({ address }) => isActive(address))
     : group.recipients;
   const encryptTo = group.copy.protectFor === undefined ? group.encryptTo.filter(isActive) : group.encryptTo;
-  return { ...group, plannedFor, recipients, encryptTo };
+  return { ...group, originalRecipients, recipients, encryptTo };
 }
 
 function buildNote(

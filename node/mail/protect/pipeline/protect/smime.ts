@@ -2,7 +2,7 @@
 
 import { base64Size } from '#domain/formats/mime/base64.ts';
 import { multipartSigned, pkcs7Mime, pkcs7SignaturePart } from '#domain/formats/mime/compose.ts';
-import { sizeOf } from '#domain/formats/mime/text.ts';
+import { totalByteLength } from '#domain/formats/mime/text.ts';
 import type { MessageVersion, PlannedMail } from '#domain/mail/stages.ts';
 import type { DomainSigningMode, TimeStampRequirement } from '#domain/policy/planning/plan.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
@@ -114,7 +114,7 @@ export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts)
           failure: 'sender-key-missing',
           detail: `the profile ${strictProfile} needs an RSA key of the sender`,
         };
-      const request: SignRequest = { ...signer, scheme, ...(stamper && { stamp: stamper.stamp }) };
+      const request: SignRequest = { ...signer, scheme, ...(stamper && { requestTimeStamp: stamper.stamp }) };
       const variant = `${protection.encrypt !== null}|${protection.headers}|${protection.timeStamp}|${protection.signAs}`;
       try {
         content = await signOnce(version, inner, protection.signForm === 'opaque', request, variant);
@@ -126,8 +126,8 @@ export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts)
     const note = stamper?.note();
     if (!protection.encrypt) {
       if (!content) throw new Error('neither signed nor encrypted');
-      const pieces = withOuterFields(inner.outerFields, content.chunks());
-      return { pieces, sevenBit: inner.sevenBit, ...note };
+      const chunks = withOuterFields(inner.outerFields, content.chunks());
+      return { chunks, sevenBit: inner.sevenBit, ...note };
     }
     const recipientCapabilities = recipients.flatMap(({ certificate, capabilities }) =>
       certificate ? [{ certificate: readCertificateCached(certificate), capabilities }] : [],
@@ -139,9 +139,9 @@ export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts)
       const algorithms = chooseEncryptionAlgorithms(recipientCapabilities);
       const enveloped = createEnvelope(content ?? toContent(inner), algorithms);
       const type = isAuthenticated(algorithms.algorithm) ? 'authEnveloped-data' : 'enveloped-data';
-      const pieces = pkcs7Mime(inner.outerFields, type, enveloped.chunks());
+      const chunks = pkcs7Mime(inner.outerFields, type, enveloped.chunks());
       const encryptedTo = recipientCapabilities.map(({ certificate }) => `smime/${certificate.sha256}`);
-      return { pieces, sevenBit: true, encryptedTo, ...note };
+      return { chunks, sevenBit: true, encryptedTo, ...note };
     } catch (error) {
       if (!(error instanceof RecipientKeyError)) throw error;
       return { failure: 'recipient-key-missing', detail: error.message };
@@ -152,7 +152,7 @@ export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts)
 const listCapabilities = (recipients: readonly RecipientKeys[]) =>
   recipients.map((recipient) => recipient.capabilities);
 
-const toContent = (inner: InnerEntity): Content => createSizedContent(inner.pieces, inner.sizeBytes());
+const toContent = (inner: InnerEntity): Content => createSizedContent(inner.chunks, inner.sizeBytes());
 
 async function buildClearSigned(inner: InnerEntity, request: SignRequest): Promise<Content> {
   const content = toContent(inner);
@@ -168,13 +168,16 @@ async function buildClearSigned(inner: InnerEntity, request: SignRequest): Promi
   function* chunks(): Generator<Uint8Array> {
     for (const chunk of frame) yield* chunk === CONTENT_PLACEHOLDER ? content.chunks() : [chunk];
   }
-  return createSizedContent(chunks, sizeOf(frame) + content.sizeBytes);
+  return createSizedContent(chunks, totalByteLength(frame) + content.sizeBytes);
 }
 
 async function buildOpaqueSigned(inner: InnerEntity, request: SignRequest): Promise<Content> {
   const der = await signOpaque(toContent(inner), request);
   const entity = (pieces: Iterable<Uint8Array>) => pkcs7Mime(NO_FIELDS, 'signed-data', pieces);
-  return createSizedContent(() => entity(der.chunks()), sizeOf(entity([])) + base64Size(der.sizeBytes));
+  return createSizedContent(
+    () => entity(der.chunks()),
+    totalByteLength(entity([])) + base64Size(der.sizeBytes),
+  );
 }
 
 function* withOuterFields(fields: Uint8Array, entity: Iterable<Uint8Array>): Iterable<Uint8Array> {
@@ -183,7 +186,7 @@ function* withOuterFields(fields: Uint8Array, entity: Iterable<Uint8Array>): Ite
 }
 
 interface SignatureStamper {
-  readonly stamp: NonNullable<SignRequest['stamp']>;
+  readonly stamp: NonNullable<SignRequest['requestTimeStamp']>;
   /** For the trace, after signing: why there is no time stamp. */
   readonly note: () => { readonly note?: Reason };
 }

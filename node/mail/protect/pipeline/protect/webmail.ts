@@ -67,10 +67,10 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
     };
     const sealedMessage = sealForMailbox(version, header, { record, item }, scratch, publicKey);
     const isAnnounced = announceAtMs === null && !isLinkedInMail;
-    const announcement = isAnnounced
+    const notification = isAnnounced
       ? await buildAnnouncement(recipient, access.response, name, signIn)
       : null;
-    return { ...sealedMessage, mailbox: { ...sealedMessage.mailbox, servers, announcement } };
+    return { ...sealedMessage, mailbox: { ...sealedMessage.mailbox, servers, notification } };
   };
 
   /** Sent in the sender's name, the only one that the recipient knows. A reply to it continues the conversation. */
@@ -80,7 +80,7 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
     name: string,
     signIn: readonly SignInMethod[],
   ): Promise<OutgoingNotice> {
-    const { partnerLanguage, isChosen, sharedBy } = response;
+    const { partnerLanguage, hasOwnPassword, sharedBy } = response;
     const key = `webmail ${addressKey(recipient)}`;
     const link = messageLink(response, name);
     const names = findDisplayNames(message, writer, recipient);
@@ -88,8 +88,8 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
     const passwordSource =
       sharedBy === null ? ('separately' as const) : { sharedBy: sharedBy === writer ? sender : sharedBy };
     const initialPassword = response.delivery === 'sms' ? 'sms' : passwordSource;
-    const password = isChosen ? 'own' : initialPassword;
-    const pieces = await composeNotice(message, ports, {
+    const password = hasOwnPassword ? 'own' : initialPassword;
+    const chunks = await composeNotice(message, ports, {
       kind: 'newMessage',
       language: partnerLanguage,
       from: writer,
@@ -104,7 +104,7 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
       original: message.entity.header,
       sign: getNoticeSigning(message, recipient),
     });
-    return { key, kind: 'mail', sender: writer, to: recipient, zone: 'outside', pieces };
+    return { key, kind: 'mail', sender: writer, to: recipient, zone: 'outside', chunks };
   }
 }
 
@@ -118,8 +118,8 @@ export function sealForMailbox(
 ) {
   const plainHeader = extractIdentifyingFields(version);
   const output = createSealedScratch(scratch);
-  const write = (pieces: Iterable<Uint8Array>): void => {
-    for (const chunk of pieces) output.write(chunk);
+  const write = (chunks: Iterable<Uint8Array>): void => {
+    for (const chunk of chunks) output.write(chunk);
   };
   const sealer = new Sealer(publicKey);
   write([plainHeader]);
@@ -129,7 +129,7 @@ export function sealForMailbox(
   const sealed = output.octets();
   const delivery: Delivery = { v: 1, record, item };
   return {
-    pieces: { [Symbol.iterator]: () => sealed.chunks()[Symbol.iterator]() },
+    chunks: { [Symbol.iterator]: () => sealed.chunks()[Symbol.iterator]() },
     sevenBit: true,
     mailbox: { delivery, headerBytes: plainHeader.length },
   };
@@ -145,8 +145,8 @@ export function buildWebmailHeader(
   writer: string,
   atMs: number,
 ): MessageHeader {
-  const { heading, attachments } = extractMessageContent(entity);
-  const { from, to, cc, subject } = heading;
+  const { headers, attachments } = extractMessageContent(entity);
+  const { from, to, cc, subject } = headers;
   const messageId = firstValue(entity.header, 'message-id') ?? '';
   const { sizeBytes } = octets;
   const fileNames = attachments.slice(0, FILE_NAMES_MAX).map(({ name }) => name.slice(0, NAME_CHARS_MAX));
@@ -183,10 +183,10 @@ export function buildMessageMetadata(
 function getReceiptPolicy(
   message: RewrittenMail,
   writer: string,
-  reader: string,
+  recipientAddress: string,
 ): MessageMetadata['receipt'] {
   const { header } = message.entity;
-  const recipient = findByAddress(message.header.envelope.recipients, reader);
+  const recipient = findByAddress(message.header.envelope.recipients, recipientAddress);
   // No receipts for automatic messages and lists (RFC 3834 §2), or with NOTIFY=NEVER (RFC 3461 §4.1).
   if (!canAutoReply(writer, header) || recipient?.notify?.includes('NEVER')) return 'never';
   // A receipt goes only to the author (RFC 8098 §2.1).

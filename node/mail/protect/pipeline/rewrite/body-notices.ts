@@ -32,14 +32,14 @@ export function withStatusInBody(
   version: MessageVersion,
   { position, language, customText, isFromOutside, scratch }: BodyStatus,
 ): MessageVersion {
-  const reparse = (pieces: Iterable<Uint8Array>): MessageVersion =>
-    withContent(version, parseContentChunks(pieces, scratch));
+  const reparse = (chunks: Iterable<Uint8Array>): MessageVersion =>
+    withContent(version, parseContentChunks(chunks, scratch));
   const phrases = noticePhrases(customText ? [customText.text] : []);
   let clean = version;
   for (let round = 0; isFromOutside && round < ROUNDS_MAX; round += 1) {
-    const pieces = removeForgedNotice(clean.octets, clean.entity, phrases);
-    if (pieces === null) break;
-    clean = reparse(pieces);
+    const chunks = removeForgedNotice(clean.octets, clean.entity, phrases);
+    if (chunks === null) break;
+    clean = reparse(chunks);
   }
   const status = formatStatusReport(
     clean.verdict,
@@ -49,8 +49,8 @@ export function withStatusInBody(
   );
   if (status === '') return clean;
   const notice = { text: bodyNotice(status, language, customText) };
-  const pieces = withBodyNotice(clean.octets, clean.entity, notice, position);
-  if (pieces !== null) return reparse(pieces);
+  const chunks = withBodyNotice(clean.octets, clean.entity, notice, position);
+  if (chunks !== null) return reparse(chunks);
   const needsWarning =
     hasInvalidSignature(clean.verdict) && detectProtection(clean.octets, clean.entity) === null;
   return needsWarning ? withNoticeFile(clean, notice.text) : clean;

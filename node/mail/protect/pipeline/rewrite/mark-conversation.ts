@@ -2,8 +2,12 @@
 import type { MarkedConversation } from '#domain/mail/conversation-reference.ts';
 import type { PlannedMail } from '#domain/mail/stages.ts';
 import { findBrowserOrigin } from '#domain/mail/structure/verdict.ts';
-import { messageIdKeys, ownThreadKeys, presumedKey } from '#domain/mail/thread-keys.ts';
-import { isConfidential, MARK, type Marks } from '#domain/policy/planning/conversation-marks.ts';
+import { messageIdKeys, ownThreadKeys, toFallbackKey } from '#domain/mail/thread-keys.ts';
+import {
+  CONVERSATION_MARK,
+  type ConversationFlags,
+  isConfidential,
+} from '#domain/policy/planning/conversation-marks.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 import type { CallMain, PolicyContext } from '../contracts/requests.ts';
@@ -11,19 +15,20 @@ import type { CallMain, PolicyContext } from '../contracts/requests.ts';
 /** Returns undefined if the conversation is not protected. */
 export async function markConversation(
   message: PlannedMail,
-  { facts, getPolicy }: PolicyContext<{ readonly book: CompiledRuleSet }>,
+  { facts, getPolicy }: PolicyContext<{ readonly ruleSet: CompiledRuleSet }>,
   callMain: CallMain,
 ): Promise<MarkedConversation | undefined> {
-  const inherited = facts.areMarksPresumed ? 0 : (facts.conversationMarks ?? 0);
+  const inherited = facts.hasFallbackMarks ? 0 : (facts.conversationMarks ?? 0);
   const isEncrypted = message.plans.some((plan) =>
-    startsConversation(message, plan, getPolicy(plan.recipient).book),
+    startsConversation(message, plan, getPolicy(plan.recipient).ruleSet),
   );
   const marks =
     inherited |
     getBrowserMark(message, inherited) |
-    (isEncrypted ? MARK.encrypted | getSubjectMark(message) : 0);
-  const presumed = facts.areMarksPresumed ? messageIdKeys(message.entity.header).map(presumedKey) : [];
-  if (presumed.length > 0) await callMain('markConversation', { keys: presumed, marks: MARK.encrypted });
+    (isEncrypted ? CONVERSATION_MARK.encrypted | getSubjectMark(message) : 0);
+  const presumed = facts.hasFallbackMarks ? messageIdKeys(message.entity.header).map(toFallbackKey) : [];
+  if (presumed.length > 0)
+    await callMain('markConversation', { keys: presumed, marks: CONVERSATION_MARK.encrypted });
   if (marks === 0) return undefined;
   // The header inside the encryption may differ from the outer one.
   const headers = new Set([message, ...message.versions.values()].map(({ entity }) => entity.header));
@@ -32,19 +37,21 @@ export async function markConversation(
   return { marks, hasOtherGateways };
 }
 
-function getBrowserMark({ header }: PlannedMail, inherited: Marks): Marks {
+function getBrowserMark({ header }: PlannedMail, inherited: ConversationFlags): ConversationFlags {
   const place = findBrowserOrigin(header.session)?.place;
   if (place === undefined) return 0;
-  if (place === 'portal') return MARK.portal;
+  if (place === 'portal') return CONVERSATION_MARK.portal;
   // A visitor who continues the conversation in webmail still has no password.
-  return place === 'webmail' && inherited !== MARK.visitor ? MARK.portal : MARK.visitor;
+  return place === 'webmail' && inherited !== CONVERSATION_MARK.visitor
+    ? CONVERSATION_MARK.portal
+    : CONVERSATION_MARK.visitor;
 }
 
-function getSubjectMark({ plans, versions }: PlannedMail): Marks {
+function getSubjectMark({ plans, versions }: PlannedMail): ConversationFlags {
   const isHidden =
     [...versions.values()].some(({ hidesSubject }) => hidesSubject) ||
     plans.some(({ copies }) => copies.some(({ protection }) => protection.headers === 'hidden'));
-  return isHidden ? MARK.subjectHidden : 0;
+  return isHidden ? CONVERSATION_MARK.subjectHidden : 0;
 }
 
 function startsConversation(message: PlannedMail, plan: RecipientPlan, ruleSet: CompiledRuleSet): boolean {

@@ -129,7 +129,10 @@ export async function requestMailboxes(
       isResumed,
     });
     const goesToSender =
-      response.kind === 'ready' && response.isNew && !response.isChosen && response.delivery === 'sender';
+      response.kind === 'ready' &&
+      response.isNew &&
+      !response.hasOwnPassword &&
+      response.delivery === 'sender';
     const password = goesToSender
       ? await ports.pdfKeys.webmailPassword({ stream: response.stream, version: response.password })
       : null;

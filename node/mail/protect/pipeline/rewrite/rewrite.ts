@@ -6,7 +6,7 @@
  * Bodies and attachments are preserved byte for byte, as is a whole message that needs no edits.
  */
 
-import { addressKey, domainOf } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import { attachFiles, type SmallFile } from '#domain/formats/mime/attach-files.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { fieldsNamed, textField } from '#domain/formats/mime/header.ts';
@@ -29,7 +29,7 @@ import { pdfCommandWords } from '#domain/partners/pdf/subject-commands.ts';
 import { SMS_COMMAND_WORDS } from '#domain/partners/sms/subject-command.ts';
 import { EXPIRY_COMMANDS } from '#domain/partners/webmail/expiry-command.ts';
 import { requestedKeyKinds } from '#domain/policy/commands/key-commands.ts';
-import { MARK } from '#domain/policy/planning/conversation-marks.ts';
+import { CONVERSATION_MARK } from '#domain/policy/planning/conversation-marks.ts';
 import type { Copy } from '#domain/policy/planning/plan.ts';
 import { planWithoutKeys } from '#domain/policy/planning/plan-keys.ts';
 import type { UnpackWinmail } from '#domain/policy/rules/rule-set.ts';
@@ -86,10 +86,10 @@ export async function rewriteMessage(
   const mailboxes = await requestMailboxes(message, facts, ports);
   const rewritePolicy: RewritePolicy = {
     commands: (recipient) => subjectCommands(getPolicy(recipient), facts),
-    autocrypt: policy.book.book.autocrypt ?? true,
-    detachKeys: (recipient) => getPolicy(recipient).book.book.detachKeys ?? false,
-    unpackWinmail: (recipient) => getPolicy(recipient).book.book.unpackWinmail,
-    conversation: (recipient) => (getPolicy(recipient).book.testsConversation ? conversation : undefined),
+    autocrypt: policy.ruleSet.source.autocrypt ?? true,
+    detachKeys: (recipient) => getPolicy(recipient).ruleSet.source.detachKeys ?? false,
+    unpackWinmail: (recipient) => getPolicy(recipient).ruleSet.source.unpackWinmail,
+    conversation: (recipient) => (getPolicy(recipient).ruleSet.testsConversation ? conversation : undefined),
   };
   const rewritten = await rewriteGroups(message, { passwords, mailboxes }, facts, rewritePolicy, ports);
   return { ...rewritten, numberOutcome };
@@ -110,7 +110,7 @@ export const subjectCommands = (
   ]);
 
 export async function rewriteGroups(
-  planned: PlannedMail,
+  plannedMessage: PlannedMail,
   { passwords, mailboxes }: Pick<RewrittenMail, 'passwords' | 'mailboxes'>,
   facts: FactsResponse,
   policy: RewritePolicy,
@@ -130,9 +130,11 @@ export async function rewriteGroups(
         : recipientLanguage(address),
     organisation: (address) => recipientKeys.get(address)?.ruleSet.organisation ?? '',
   };
-  const keyFiles = await buildKeyFiles(planned, ports);
+  const keyFiles = await buildKeyFiles(plannedMessage, ports);
   const hasKeys = Object.values(keyFiles).some((files) => files.length > 0);
-  const message = hasKeys ? planned : { ...planned, plans: planned.plans.map(planWithoutKeys) };
+  const message = hasKeys
+    ? plannedMessage
+    : { ...plannedMessage, plans: plannedMessage.plans.map(planWithoutKeys) };
   const plans = message.plans.map((plan) =>
     [passwords, mailboxes].some((entries) => entries.get(plan.recipient)?.response.kind === 'deferred')
       ? { ...plan, copies: [] }
@@ -147,8 +149,8 @@ export async function rewriteGroups(
     const files = isPdf ? [] : selectKeyFiles(keyFiles, group.copy.keys);
     const allRecipientsInternal = group.encryptTo.every((address) => recipientKeys.get(address)?.isInternal);
     const detachKeys =
-      allRecipientsInternal && group.plannedFor.every((address) => policy.detachKeys(address));
-    const [first = ''] = group.plannedFor; // All members of a group belong to the same organisation.
+      allRecipientsInternal && group.originalRecipients.every((address) => policy.detachKeys(address));
+    const [first = ''] = group.originalRecipients; // All members of a group belong to the same organisation.
     const [firstRecipient = ''] = group.encryptTo;
     const commands = policy.commands(first);
     const unpackWinmail = policy.unpackWinmail(first);
@@ -244,7 +246,7 @@ export async function rewriteVersion(
     rewritten = withEdits(rewritten, [{ kind: 'append', bytes: autocrypt }]);
   }
   // Keep the upstream gateway's status, unless this gateway has decrypted more.
-  if (copy.verify && (!hasStatus || version.opened)) {
+  if (copy.verify && (!hasStatus || version.isUnwrapped)) {
     if (hasStatus) rewritten = withEdits(rewritten, stripForged(rewritten.entity));
     if (detachKeys && isIncoming && message.from !== null)
       rewritten = await detachKeyFiles(rewritten, message.from, ports.callMain);
@@ -260,8 +262,13 @@ export async function rewriteVersion(
     });
     rewritten = withEdits(rewritten, edits);
   }
-  if (allRecipientsInternal && version.opened && conversation && conversation.marks & MARK.encrypted) {
-    const domain = domainOf(copy.deliverTo);
+  if (
+    allRecipientsInternal &&
+    version.isUnwrapped &&
+    conversation &&
+    conversation.marks & CONVERSATION_MARK.encrypted
+  ) {
+    const domain = getDomain(copy.deliverTo);
     const edits = addConversationReference(
       rewritten.entity.header,
       conversation,
@@ -313,7 +320,8 @@ function withStripping(
 
 /** The recipient resubmitted the message for decryption: it comes from inside, but its content is untrusted. */
 const isResent = ({ facts }: PlannedMail, { version, copy }: CopyGroup): boolean =>
-  facts.zone === 'inside' && (version.opened || (copy.verify !== null && version.verdict.layers.length > 0));
+  facts.zone === 'inside' &&
+  (version.isUnwrapped || (copy.verify !== null && version.verdict.layers.length > 0));
 
 const hasOwnKey = (recipient?: RecipientKeys): boolean =>
   Boolean(recipient?.client?.certificate ?? recipient?.client?.openPgpKey);

@@ -39,6 +39,6 @@ export async function requestUploadLinks(
 }
 
 export function withUploadLink(version: MessageVersion, notice: BodyNotice, scratch: string): MessageVersion {
-  const pieces = withBodyNotice(version.octets, version.entity, notice, 'top');
-  return pieces ? withContent(version, parseContentChunks(pieces, scratch)) : version;
+  const chunks = withBodyNotice(version.octets, version.entity, notice, 'top');
+  return chunks ? withContent(version, parseContentChunks(chunks, scratch)) : version;
 }

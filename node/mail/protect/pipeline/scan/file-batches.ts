@@ -40,7 +40,7 @@ export class FileBatches {
   }
 
   /** `sizeBytes` may be an estimate. HTML keeps its type, on which checks for phishing depend. */
-  add(pieces: Iterable<Uint8Array>, sizeBytes: number, isHtml: boolean): void {
+  add(chunks: Iterable<Uint8Array>, sizeBytes: number, isHtml: boolean): void {
     if (sizeBytes === 0) return;
     const header = asciiBytes(
       `${DELIMITER}Content-Type: ${isHtml ? 'text/html' : 'application/octet-stream'}\r\n` +
@@ -54,7 +54,7 @@ export class FileBatches {
     this.#bytesLeft -= header.length + sizeBytes;
     const batch = this.#batches.at(-1)!;
     batch.write(header);
-    for (const piece of encodeBase64(pieces)) batch.write(piece);
+    for (const piece of encodeBase64(chunks)) batch.write(piece);
   }
 
   /** Nothing may be added afterwards. */

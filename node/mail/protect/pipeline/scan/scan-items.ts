@@ -245,7 +245,7 @@ class Unpacker {
     const isUnwrapped =
       type === 'signed'
         ? readSigned(source).complete
-        : (await readCompressed({ ...source, bytesMax })).outcome === 'opened';
+        : (await readCompressed({ ...source, bytesMax })).outcome === 'decompressed';
     const content = scratch.octets();
     if (isUnwrapped && content.sizeBytes > 0) {
       // A signed document has no header. Signed MIME that exceeds the parser's limits is reported as such.
@@ -261,9 +261,9 @@ class Unpacker {
   }
 
   /** The file may be a container too, so it becomes a message with one part. Only its extension matters. */
-  #addFile(name: string, pieces: Iterable<Uint8Array>, type = 'application/octet-stream'): void {
+  #addFile(name: string, chunks: Iterable<Uint8Array>, type = 'application/octet-stream'): void {
     const header = `Content-Type: ${type}; name=file${/\.\w{1,9}$/.exec(name) ?? ''}\r\nContent-Transfer-Encoding: base64\r\n\r\n`;
-    this.#addMessage(joinOctets([toOctets(asciiBytes(header)), this.#writeToScratch(encodeBase64(pieces))]));
+    this.#addMessage(joinOctets([toOctets(asciiBytes(header)), this.#writeToScratch(encodeBase64(chunks))]));
   }
 
   #addMessage(octets: Octets): void {
@@ -273,9 +273,9 @@ class Unpacker {
     else this.#markUnscannable('too-large');
   }
 
-  #writeToScratch(pieces: Iterable<Uint8Array>): Octets {
+  #writeToScratch(chunks: Iterable<Uint8Array>): Octets {
     const scratch = createSealedScratch(this.#scratchFolder);
-    for (const piece of pieces) scratch.write(piece);
+    for (const piece of chunks) scratch.write(piece);
     return scratch.octets();
   }
 

@@ -9,7 +9,7 @@ import { splitBatch } from './file-batches.ts';
 import type { ScanItems } from './scan-items.ts';
 
 /** Defers the message (node/mail/protect/workers/fault.ts). */
-export class ScanPending extends Error {
+export class ScanPendingError extends Error {
   readonly code = 'unavailable';
   constructor(cause: string) {
     super(`${SCAN_PENDING}: ${cause}`);
@@ -22,13 +22,13 @@ interface ScanPorts {
   readonly signal?: AbortSignal;
 }
 
-/** Throws `ScanPending` if a type of scanner gives no result, unless another has found a virus. */
+/** Throws `ScanPendingError` if a type of scanner gives no result, unless another has found a virus. */
 export async function scanMessage(
   { messages, unscannable }: ScanItems,
   envelope: ScanEnvelope | undefined,
   { scanners, ...ports }: ScanPorts,
 ): Promise<ScanResult> {
-  if (scanners.length === 0) throw new ScanPending('no scanner is configured');
+  if (scanners.length === 0) throw new ScanPendingError('no scanner is configured');
   let result: ScanResult = { scanners: [], ...(unscannable && { unscannable }) };
   let failure: string | null = null;
   let isUnsure = true; // Until a scanner reports a message as definitely clean.
@@ -60,7 +60,7 @@ export async function scanMessage(
       };
       if (response.kind === 'infected') return { ...result, virus: response.virus };
     }
-  if (failure !== null) throw new ScanPending(failure);
+  if (failure !== null) throw new ScanPendingError(failure);
   if (hasVirusScanner && !messages.every((message) => checkedMessages.has(message)))
     return { unscannable: 'skipped', ...result };
   return isUnsure && !result.unscannable ? { ...result, isUnsure } : result;

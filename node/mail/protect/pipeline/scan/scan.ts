@@ -7,7 +7,7 @@ import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import { createScanClient, type ScanClient } from '#node/platform/fetch/scanners/client.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
-import { ScanPending, scanMessage } from './scan-message.ts';
+import { ScanPendingError, scanMessage } from './scan-message.ts';
 
 /** Half of a worker's capacity for large messages, so that a hung scanner does not block other mail. */
 const SCANS_MAX = 4;
@@ -77,12 +77,12 @@ async function scanVersions(
     const items = await collectScanItems(version ?? mail, ports);
     // A copy that is not decrypted also has what decryption leaves out, such as unsigned parts.
     const keepsOriginal =
-      version?.opened && group.some(({ copies }) => copies.some(({ decrypt }) => !decrypt));
+      version?.isUnwrapped && group.some(({ copies }) => copies.some(({ decrypt }) => !decrypt));
     const original = keepsOriginal ? (await collectScanItems(mail, ports)).messages : [];
     const { peerAddress, helo, zone } = session;
     const scan = await scanMessage(
       { ...items, messages: [...items.messages, ...original] },
-      { sender: envelope.sender ?? '', recipients, peerAddress, helo, isInside: zone === 'inside' },
+      { sender: envelope.sender ?? '', recipients, peerAddress, helo, isInternal: zone === 'inside' },
       ports,
     );
     for (const address of recipients) {
@@ -96,5 +96,5 @@ async function scanVersions(
 
 /** Returns a timeout handler that sends the message back to the spool. */
 const createTimeoutHandler = (cause: string) => (): never => {
-  throw new ScanPending(cause);
+  throw new ScanPendingError(cause);
 };

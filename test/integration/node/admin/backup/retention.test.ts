@@ -137,7 +137,7 @@ describe('retention', () => {
   it('leaves an expired address in no file when the period is shortened, and keeps the rest', async () => {
     const atMs = daysAgo(8);
     const address = `${MARKER}@example.org`;
-    const copy = join(layout.traceCopies, 'gw-2');
+    const copy = join(layout.traceReplicas, 'gw-2');
     const recent = [layout.trace, copy].map((folder) => traceMessage(folder, 'recent', daysAgo(6)));
     const expired = traceMessage(layout.trace, MARKER, atMs);
     traceMessage(copy, MARKER, atMs);
@@ -202,7 +202,7 @@ describe('retention', () => {
   });
 
   it('deletes the copy of a removed gateway when its last trace expires', async () => {
-    const copy = join(layout.traceCopies, 'gone');
+    const copy = join(layout.traceReplicas, 'gone');
     const spoolId = traceMessage(copy, MARKER, daysAgo(8));
     append(join(copy, 'send.at'));
     utimesSync(join(copy, 'send.at'), 0, 0);
@@ -210,7 +210,7 @@ describe('retention', () => {
     await gateway.expire(9);
     assert.deepEqual(await gateway.found(), [spoolId]);
     await gateway.expire(7);
-    assert.deepEqual([...readdirSync(layout.traceCopies), ...readdirSync(layout.traceCopyIndexes)], []);
+    assert.deepEqual([...readdirSync(layout.traceReplicas), ...readdirSync(layout.traceReplicaIndexes)], []);
   });
 
   it('removes what an earlier release deleted or left behind in the index', async () => {
@@ -263,7 +263,7 @@ async function backUpAndRestore(meanwhile: (start: string) => unknown = () => {}
 
 describe('a restored gateway', () => {
   it('has the traces and counts that the journals no longer had, until they expire', async () => {
-    const folders = [layout.trace, join(layout.traceCopies, 'gw-2')];
+    const folders = [layout.trace, join(layout.traceReplicas, 'gw-2')];
     const ids = folders.map((folder) => traceMessage(folder, MARKER, daysAgo(20)));
     append(tlsResultsFile(layout, '2030-01-01'), {});
     await (await openGateway()).expire(400);

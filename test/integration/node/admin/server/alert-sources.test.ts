@@ -26,7 +26,7 @@ it('links every alert to an existing page', () => {
   const routes = textOf('admin-ui/src/**/*{router,routes}.{ts,tsx}');
   const pages = [
     ...textOf('node/admin/{server,features}/**/*.ts').matchAll(
-      /(?:\bpage: |\blocal\(|\bshared\()('\/[^']*')/g,
+      /(?:\bpage: |\bgatewayAlert\(|\bclusterAlert\()('\/[^']*')/g,
     ),
   ];
   assert.ok(pages.length > 40, 'this test sees nothing');

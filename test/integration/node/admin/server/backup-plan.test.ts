@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { after, before, describe, it } from 'node:test';
 import { BACKUP_PLAN_STREAM } from '#domain/admin/backup/backup-plan.ts';
-import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
+import { type BackupResult, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
 import { generateAgeKey } from '#node/admin/backup/format/age-file.ts';
 import { formatBackupName } from '#node/admin/backup/format/backup-name.ts';
 import { createFolderStore } from '#node/admin/backup/stores/folder-store.ts';
@@ -114,13 +114,16 @@ describe('the backup plan', () => {
 
   it('needs four-eyes approval for a new key whenever a private key export does', async () => {
     const approvals = createApprovalsService(stage.parts, ACCESS_RULES);
-    const acts = ['export-private-key'] as const;
-    await approvals.setPolicy({ acts }, stage.by('anna'));
+    const permittedActions = ['export-private-key'] as const;
+    await approvals.setPolicy({ acts: permittedActions }, stage.by('anna'));
     await set({ keepDays: 14 });
     const keys = [first.publicKey, second.publicKey].sort();
     await assert.rejects(set({ keys }), { code: 'needs-consent' });
     const [asked] = stage.parts.models.approvals.listOpen(stage.parts.nowMs());
-    await approvals.decide({ id: asked!.details.approvalId, decision: 'approve', acts }, stage.by('anna'));
+    await approvals.decide(
+      { id: asked!.details.approvalId, decision: 'approve', permittedActions },
+      stage.by('anna'),
+    );
     await assert.rejects(set({ keys: [(await generateAgeKey()).publicKey] }), { code: 'needs-consent' });
     await set({ keys });
     assert.deepEqual((await backups.state()).plan?.keys, keys);
@@ -141,8 +144,8 @@ describe('old backups', () => {
     const dayMs = 86_400_000;
     const store = createFolderStore(folder);
     const nameOn = (day: number): string => formatBackupName(node, day * dayMs);
-    const good: BackupEnd = { outcome: 'tested', sizeBytes: 1, position: '1', mails: 0, key: 'used' };
-    const bad: BackupEnd = { outcome: 'test-failed', sizeBytes: 1, problem: 'damaged' };
+    const good: BackupResult = { outcome: 'tested', sizeBytes: 1, position: '1', mails: 0, key: 'used' };
+    const bad: BackupResult = { outcome: 'test-failed', sizeBytes: 1, problem: 'damaged' };
     const begin = { type: 'BeginBackup', gateway: 'gateway-9', keys: [], place: folder, at: 0 } as const;
     for (const [day, end] of [good, good, good, bad, bad, bad].entries()) {
       for (const command of [begin, { type: 'EndBackup', end, at: 0 } as const])

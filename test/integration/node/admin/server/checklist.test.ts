@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { BACKUP_PLAN_STREAM, backupPlanDecider } from '#domain/admin/backup/backup-plan.ts';
-import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
+import { type BackupResult, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
 import { SIGN_IN_STREAM, signInDecider } from '#domain/admin/operators/sign-in-settings.ts';
 import { CHECKLIST_STREAM, type ChecklistItem } from '#domain/admin/setup/checklist.ts';
 import type { DrillReport } from '#domain/admin/system/drill-report.ts';
@@ -52,7 +52,7 @@ async function stage(t: TestContext) {
       queryAll: async (query) =>
         world.peer === undefined ? [] : [{ node: 'n2', name: 'gw-2', response: await query('n2') }],
     },
-    others: { adminRequest: async () => JSON.stringify(world.peer) },
+    peerProxy: { adminRequest: async () => JSON.stringify(world.peer) },
     alertMonitor: { health: () => ({ sentAtMs: null, failure: null }) },
     servers: async () => ({ hostname: '', serviceName: null, rows: [world.web] }),
     latestDrill: async () => world.drill,
@@ -93,7 +93,7 @@ it('ticks backups only while every gateway has a recent, tested one at the curre
     return perform(parts, backupPlanDecider, BACKUP_PLAN_STREAM, { type: 'SetBackupPlan', plan }, by());
   };
   const { node } = parts.settings;
-  async function backUp(name: string, end: BackupEnd): Promise<void> {
+  async function backUp(name: string, end: BackupResult): Promise<void> {
     const begin = { type: 'BeginBackup', gateway: node, keys: [], place: '' } as const;
     await perform(parts, backupDecider, backupStream(name), begin, by());
     await perform(parts, backupDecider, backupStream(name), { type: 'EndBackup', end }, by());
@@ -120,7 +120,7 @@ it('ticks backups only while every gateway has a recent, tested one at the curre
 
 it('ticks DKIM only while every mail domain signs', async (t) => {
   const { parts, by, stateOf } = await stage(t);
-  const dkim = createDkimService({ ...parts, fetch: { dnsRecords: async () => assert.fail('no DNS') } });
+  const dkim = createDkimService({ ...parts, fetch: { resolveRecords: async () => assert.fail('no DNS') } });
   const { name } = await dkim.create({ domain: 'example.org' }, by());
   assert.equal(await stateOf('dkim'), 'unsigned example.org');
   await dkim.activate({ domain: 'example.org', name, unchecked: true }, by());
@@ -134,9 +134,9 @@ it('ticks DKIM only while every mail domain signs', async (t) => {
 
 it('ticks the trust store and 2FA by their settings, and does not count our own CA', async (t) => {
   const { parts, by, stateOf } = await stage(t);
-  await parts.authority.ensure(by());
+  await parts.ca.ensure(by());
   await awaitReadModels(parts);
-  assert.equal([...parts.models.authorities.anchors()].length, 1);
+  assert.equal([...parts.models.cas.anchors()].length, 1);
   assert.equal(await stateOf('trust-store'), 'noRoots');
   await publicRootsService({ ...parts, fetch: null as never }).configure({ enabled: true }, by());
   assert.equal(await stateOf('trust-store'), 'done');

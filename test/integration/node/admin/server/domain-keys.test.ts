@@ -65,8 +65,7 @@ describe('the keys of a mail domain', () => {
 
   it('are renewed automatically in the last month before the certificate expires', async () => {
     const { parts } = stage;
-    const renew = () =>
-      renewUserCertificates(parts, parts.authority, parts.models, stage.by('cli'), assert.fail);
+    const renew = () => renewUserCertificates(parts, parts.ca, parts.models, stage.by('cli'), assert.fail);
     assert.equal(await renew(), 0);
     stage.advance(710 * DAY_MS);
     const before = await inUse();

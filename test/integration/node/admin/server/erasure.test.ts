@@ -96,7 +96,7 @@ async function eventsWith(text: string): Promise<string[]> {
 
 async function share(scope: string, name: string, value: string): Promise<void> {
   const revision = (await parts.ledger.readStream('shared-settings')).length;
-  const command = { gateway: 'other', revision, values: [{ scope, name, value }], makesDefault: false };
+  const command = { gateway: 'other', revision, values: [{ scope, name, value }], setAsDefault: false };
   await perform(
     parts,
     sharedSettingsDecider,
@@ -452,12 +452,12 @@ describe('an erasure', () => {
     for (const id of ['anna', 'ben']) await stage.addOperator(id, 'user-operator');
     await stage.addOperator('root', 'administrator');
     const approvals = createApprovalsService(parts, ACCESS_RULES);
-    const acts = ['erase-person'] as const;
-    await approvals.setPolicy({ acts }, stage.by('anna'));
+    const permittedActions = ['erase-person'] as const;
+    await approvals.setPolicy({ acts: permittedActions }, stage.by('anna'));
     await assert.rejects(erase(zoe, 'anna'), { code: 'needs-consent' });
     assert.equal(parts.models.certificates.listByAddress(zoe).length, 1);
     const id = parts.models.approvals.listOpen(parts.nowMs())[0]!.details.approvalId;
-    await approvals.decide({ id, decision: 'approve', acts }, stage.by('ben'));
+    await approvals.decide({ id, decision: 'approve', permittedActions }, stage.by('ben'));
     await erase(zoe, 'anna');
     assert.deepEqual([parts.models.certificates.listByAddress(zoe), await eventsWith(zoe)], [[], []]);
   });
@@ -467,7 +467,7 @@ describe('an erasure', () => {
     const approvals = createApprovalsService(parts, ACCESS_RULES);
     const open = () => parts.models.approvals.listOpen(parts.nowMs()).map(({ details }) => details);
     const approve = (id: string) =>
-      approvals.decide({ id, decision: 'approve', acts: ['erase-person'] }, stage.by('ben'));
+      approvals.decide({ id, decision: 'approve', permittedActions: ['erase-person'] }, stage.by('ben'));
     await importList('first', `mail,department\n${address},HR\n`);
     await assert.rejects(erase(address, 'anna'), { code: 'needs-consent' });
     await approve(open()[0]!.approvalId);
@@ -475,7 +475,7 @@ describe('an erasure', () => {
     await assert.rejects(erase(address, 'anna'), { code: 'needs-consent' });
     assert.deepEqual(open()[1]!.about, { address, names: 'Dr Yara Vos; Yara Vos' });
     await approve(open()[1]!.approvalId);
-    const other = { act: 'erase-person', about: { change: 'as Yara Vos asked' } } as const;
+    const other = { kind: 'erase-person', about: { change: 'as Yara Vos asked' } } as const;
     const numbers = {
       ...other,
       about: { change: `numbers: ${address} …4711\nnumbers: kim@example.org …0815` },

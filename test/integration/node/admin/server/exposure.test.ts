@@ -1,4 +1,4 @@
-/** The middleware for procedures that declare `exposes`, with a guard that approves everything. */
+/** The middleware for procedures that declare `sensitiveAction`, with a guard that approves everything. */
 
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
@@ -29,7 +29,7 @@ it('asks for recent authentication before an exposing call, but not before a har
   const web = await runningWeb();
   t.after(() => web.dispose());
   const id = await addPetrasCertificate(web);
-  approveEverything(t, web, ({ act }) => asked.push(act));
+  approveEverything(t, web, ({ kind }) => asked.push(kind));
   t.mock.method(web.services.guard, 'protectsContent', () => true);
   await web.addOperator('anna', ['administrator']);
   const anna = webClient(web.url);

@@ -28,7 +28,7 @@ async function pair(t: TestContext, server: SharedCertificateServer) {
       state.restarts.push(node);
       return { kind: 'done', failed: [] };
     };
-    const supervisor = await startIpcServer(layout.supervisorSocket, { calls: { restart }, onFault() {} });
+    const supervisor = await startIpcServer(layout.supervisorSocket, { calls: { restart }, onError() {} });
     t.after(async () => {
       await supervisor.close();
       rmSync(layout.root, { recursive: true });

@@ -111,22 +111,22 @@ describe('a machine', () => {
         layout,
         settings: { ...real.parts.settings, node, data: layout.root },
         cluster,
-        others: { adminRequest },
+        peerProxy: { adminRequest },
       };
       return systemService(parts, { status: async () => healthy });
     };
     const a = gateway('a');
     const b = gateway('b');
     const drain = { act: 'run-level', level: 'draining' } as const;
-    await a.act('b', drain, real.by('sam'));
+    await a.runAction('b', drain, real.by('sam'));
     const levels = (await a.machines()).map(({ state }) => state && (state.runLevel?.level ?? 'running'));
     assert.deepEqual(levels, ['running', 'draining', null]);
     assert.equal((await real.parts.ledger.readStream(machineStream('b')))[0]?.actor, 'operator/sam');
     await assert.rejects(
-      a.act('b', { act: 'restart', process: 'send' }, real.by('sam')),
+      a.runAction('b', { act: 'restart', process: 'send' }, real.by('sam')),
       /sealgate run send/,
     );
-    await assert.rejects(a.act('gone', drain, real.by('sam')), /did not respond/);
+    await assert.rejects(a.runAction('gone', drain, real.by('sam')), /did not respond/);
 
     const route = {
       domain: '*',

@@ -58,7 +58,7 @@ it('trusts only current roots that are not distrusted, and only when asked', asy
   const bytes = await zip(files);
   const anchors = (): string[] =>
     Object.entries(files).flatMap(([name, { certificate }]) =>
-      stage.parts.models.authorities.findAnchor(certificate.sha256) ? [name] : [],
+      stage.parts.models.cas.findAnchor(certificate.sha256) ? [name] : [],
     );
   await run('keys', bytes);
   const id = `smime/${files.distrusted.certificate.sha256}`;

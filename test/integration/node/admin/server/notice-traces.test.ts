@@ -249,7 +249,7 @@ it('erases and expires codes like any other trace', async (t) => {
   await first.local.scrub((json) => (json.includes(MIA) ? json.replaceAll(MIA, ERASED_ADDRESS) : null));
   assert.deepEqual(await search({ address: MIA }), []);
   assert.ok(!JSON.stringify([await search(), await traces.get(ID)]).includes(MIA));
-  const expiry = { nowMs: Date.now(), waiting: new Set<string>(), freeBytesMin: 0 };
+  const expiry = { nowMs: Date.now(), pendingSpoolIds: new Set<string>(), freeBytesMin: 0 };
   await first.local.expire({ ...expiry, beforeMs: START_MS });
   assert.equal((await search()).length, 2);
   await first.local.expire({ ...expiry, nowMs: Date.now() + 2 * DAY_MS, beforeMs: Date.now() });

@@ -19,7 +19,7 @@ const procedures = adminRouter._def.procedures as unknown as Record<string, { _d
 describe('procedures at a past time', () => {
   it('allows no change in the past', () => {
     assert.deepEqual(
-      procedureNames(({ changes, past }) => changes && past !== false),
+      procedureNames(({ isMutation, supportsPastView }) => isMutation && supportsPastView !== false),
       [],
     );
   });
@@ -39,7 +39,7 @@ describe('procedures at a past time', () => {
       };
     };
     const headers = await headersOf('anna', 'administrator');
-    for (const name of procedureNames(({ past }) => past === false)) {
+    for (const name of procedureNames(({ supportsPastView }) => supportsPastView === false)) {
       const post = procedures[name]!._def.type === 'mutation' && { method: 'POST', body: '{}' };
       const answer = await fetch(`${web.url}/trpc/${name}`, { headers, ...post });
       assert.match(await answer.text(), /"refusal":"only-now"/, name);

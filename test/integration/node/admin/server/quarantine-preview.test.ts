@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { ROLES } from '#domain/admin/operators/role.ts';
 import { previewSetting } from '#domain/admin/settings/log-settings.ts';
-import { mailStream, messageActionsDecider } from '#domain/mail/message-actions.ts';
+import { messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
 import { createClusterQueue, queueHandlers } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import { createLocalQueue, type LocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
 import { createPreviewService } from '#node/admin/features/mail/queue/preview-service.ts';
@@ -20,7 +20,7 @@ import { createQuarantineClient } from '#node/mail/protect/quarantine/quarantine
 import { serveQuarantine } from '#node/mail/protect/quarantine/quarantine-server.ts';
 import {
   allocateDamagedHoldId,
-  buildHoldId,
+  buildQuarantineId,
   quarantineFilePath,
   writeSidecar,
 } from '#node/storage/spool/quarantine-folder.ts';
@@ -79,11 +79,15 @@ async function twoGateways(t: TestContext) {
     quarantine,
     parts,
     service: createPreviewService({ ...parts, queue }),
-    holdId: hold(buildHoldId(spoolId, ['a'])),
-    otherId: hold(buildHoldId(spoolId, ['b'])),
+    holdId: hold(buildQuarantineId(spoolId, ['a'])),
+    otherId: hold(buildQuarantineId(spoolId, ['b'])),
     damagedId: hold(allocateDamagedHoldId(layout, spoolId)),
     recorded: async () =>
-      (await ledger.readStream(mailStream(spoolId))).map(({ kind, actor, reason }) => [kind, actor, reason]),
+      (await ledger.readStream(messageStream(spoolId))).map(({ kind, actor, reason }) => [
+        kind,
+        actor,
+        reason,
+      ]),
     /** Returns the request's ID. */
     async record(
       part: string,
@@ -91,8 +95,14 @@ async function twoGateways(t: TestContext) {
       type: 'HeldMailPreviewed' | 'HeldMailReturned' = 'HeldMailPreviewed',
     ) {
       const actor = by('anna', reason);
-      const act = { type, part, sender: null, recipients: [], at: actor.atMs };
-      await perform(parts, messageActionsDecider, mailStream(spoolId), { type: 'RecordAction', act }, actor);
+      const action = { type, part, sender: null, recipients: [], at: actor.atMs };
+      await perform(
+        parts,
+        messageActionsDecider,
+        messageStream(spoolId),
+        { type: 'RecordAction', action },
+        actor,
+      );
       return actor.requestId;
     },
   };

@@ -160,7 +160,7 @@ async function stage(t: TestContext) {
       self: () => ({ node: 'n1', name: 'gw-1' }),
       queryAll: async (query) => [{ node: 'n2', name: 'gw-2', response: await query('n2') }],
     },
-    others: {
+    peerProxy: {
       adminRequest: async (_node, text) =>
         peer.isUp
           ? JSON.stringify(

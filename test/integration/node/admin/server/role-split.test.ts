@@ -173,7 +173,7 @@ it('lets each role change only its own kind of certificate, so that an import gi
     base64: btoa(all.map(({ certificate }) => pem(certificate.der)).join('')),
   });
   const idOf = ({ certificate }: TestCertificate) => ({ id: `smime/${certificate.sha256}` });
-  const anchors = () => [...parts.models.authorities.anchors()].length;
+  const anchors = () => [...parts.models.cas.anchors()].length;
 
   await assert.rejects(call('carl', 'certificates.import', file(root, bob)), /only a user operator/);
   for (const _ of ['new', 'known']) await call('ulla', 'certificates.import', file(root, bob, eve));

@@ -9,7 +9,7 @@ import { ClassicLevel } from 'classic-level';
 import pino from 'pino';
 import { buildTrace, spoolIdFromTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
 import { openTraceIndex, type TraceIndex } from '#node/admin/features/mail/messages/trace-index.ts';
-import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+import type { MessageTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import {
   matchesSearch,
   type TraceMatches,
@@ -58,7 +58,7 @@ describe('the trace index', () => {
     } while (before !== null);
     return seen;
   }
-  const storyOf = async (spoolId: string): Promise<MailTrace | null> => {
+  const storyOf = async (spoolId: string): Promise<MessageTrace | null> => {
     const [known] = await index.parts([spoolId]);
     return known ? buildTrace(spoolId, known.parts) : null;
   };
@@ -218,7 +218,7 @@ describe('the trace index', () => {
     const old = Array.from({ length: 1001 }, (_, n) => line(`old-${n}`, 1000 + n));
     appendFileSync(join(layout.trace, 'receive.jsonl'), old.join('') + line('new', Date.now()));
     assert.equal((await found({ search: 'old-1000' })).length, 1);
-    await index.expire({ nowMs: Date.now(), beforeMs: 100_000, waiting: new Set(), freeBytesMin: 0 });
+    await index.expire({ nowMs: Date.now(), beforeMs: 100_000, pendingSpoolIds: new Set(), freeBytesMin: 0 });
     assert.deepEqual(await found({ untilMs: 100_000 }), []);
     assert.deepEqual(await found({ search: 'new' }), ['new']);
   });

@@ -13,7 +13,7 @@ import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requ
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
-import { feedModels } from '#node/storage/ledger/models-feed.ts';
+import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { realParts } from '#test/support/node/admin/server/real-parts.ts';
 import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
@@ -62,7 +62,7 @@ export async function twoAdminServers(
       });
     const stopped = Promise.withResolvers<void>();
     const models = new ReadModels();
-    const feed = await feedModels({ ...real.parts.ledger, subscribe: follow }, models);
+    const feed = await subscribeReadModels({ ...real.parts.ledger, subscribe: follow }, models);
     const own = {
       ...real.parts,
       settings: { node: name },

@@ -19,7 +19,7 @@ before(async () => {
   stage = await realParts();
   certificates = certificatesService(stage.parts);
   authorities = authoritiesService(stage.parts as never); // Four-eyes approval is not required here, and has its own dependencies.
-  await stage.parts.authority.ensure({ ...stage.by('cli'), reason: '' });
+  await stage.parts.ca.ensure({ ...stage.by('cli'), reason: '' });
 });
 after(() => stage?.stop());
 
@@ -70,7 +70,7 @@ describe('an internal CA', () => {
   });
 
   it('cannot be created while the root key is offline, and the error says what to do', async () => {
-    const { rootKey } = stage.parts.authority;
+    const { rootKey } = stage.parts.ca;
     const meta = { ...by(), reason: 'for the safe' };
     const saved = await rootKey.save(PASSWORD, meta);
     const bytes = saved.kind === 'done' ? saved.value : assert.fail(saved.refusal);

@@ -77,10 +77,10 @@ describe('a message with a copy', () => {
     await a.accept(id, Buffer.from('mail'));
     const queueId = await decide(a, id, 'x@example.com');
     await a.tell({ type: 'reported', spoolId: id, queueId: `${queueId}.f1.0` });
-    await a.tell({ type: 'gone', spoolId: id, queueId });
+    await a.tell({ type: 'dequeued', spoolId: id, queueId });
     assert.deepEqual(copies(b), [sgf(id)]);
     rmSync(join(a.layout.queueReady, sgf(queueId)));
-    await a.tell({ type: 'gone', spoolId: id, queueId: `${queueId}.f1.0` });
+    await a.tell({ type: 'dequeued', spoolId: id, queueId: `${queueId}.f1.0` });
     await until(() => copies(b).length === 0, WITHIN_MS, waiting('copy still there'));
     assert.deepEqual(a.names(a.layout.spoolRetained), []);
   });
@@ -201,7 +201,7 @@ describe('a holder that was offline', () => {
     await cluster.end(holder);
     await until(() => copies(cluster.at(third)).includes(sgf(id)), 60_000, waiting('not copied again'));
     rmSync(join(a.layout.queueReady, sgf(queueId)));
-    await a.tell({ type: 'gone', spoolId: id, queueId });
+    await a.tell({ type: 'dequeued', spoolId: id, queueId });
     const back = await cluster.start(holder);
     assert.deepEqual(copies(back), [sgf(id)]);
     // If the owner died now, the message would be delivered twice.
@@ -232,7 +232,7 @@ describe('a gateway that comes back', () => {
     assert.deepEqual(await back.verdicts(alone), ['wait'], 'the claimant has said nothing yet');
     cluster.mendLink('a', 'b');
     await until(() => !back.shadow.counts().returning, WITHIN_MS, waiting('still returning'));
-    assert.deepEqual(await back.verdicts(adopted, queued, alone), ['drop', 'drop', 'go']);
+    assert.deepEqual(await back.verdicts(adopted, queued, alone), ['drop', 'drop', 'proceed']);
     assert.deepEqual(back.names(back.layout.spoolReady), [sgf(alone)]);
     assert.deepEqual(back.names(back.layout.spoolRetained), []);
     const commands = back.names(back.layout.queueCommands);
@@ -255,7 +255,7 @@ describe('a gateway that comes back', () => {
     assert.deepEqual(await a.verdicts(adopted), ['wait']);
     cluster.rejoin('a');
     await until(() => !a.shadow.counts().returning, WITHIN_MS, waiting('still returning'));
-    assert.deepEqual(await a.verdicts(adopted, late), ['drop', 'go']);
+    assert.deepEqual(await a.verdicts(adopted, late), ['drop', 'proceed']);
   });
 });
 
@@ -267,7 +267,7 @@ describe('a gateway that is cut off from etcd', () => {
     const id = mailOf('a');
     await a.accept(id, Buffer.from('mail'));
     cluster.lapse('a');
-    await until(async () => (await a.verdicts(id))[0] === 'go', WITHIN_MS, waiting('it may not go on'));
+    await until(async () => (await a.verdicts(id))[0] === 'proceed', WITHIN_MS, waiting('it may not go on'));
     cluster.cutOff('a');
     for (let looks = 0; looks < 20; looks++) {
       cluster.tellAll();

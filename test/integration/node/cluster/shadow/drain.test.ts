@@ -139,7 +139,7 @@ describe('a draining gateway', () => {
       writeFileSync(path, newBoxKey().publicKey);
     }
     const context = { layout, settings: settingsSchema.parse({}) } as ProcessContext;
-    const systemQueue = await openSystemQueue(context, () => [{ reads: 4 }]);
+    const systemQueue = await openSystemQueue(context, () => [{ maxLogFormat: 4 }]);
     const write = createSystemMailWriter({ layout, systemQueue, hostname: 'a.example', nowMs: Date.now });
     const to = 'later@example.com';
     await write({
@@ -149,7 +149,7 @@ describe('a draining gateway', () => {
       sender: null,
       to,
       zone: 'outside',
-      pieces: () => [Buffer.from('Welcome')],
+      buildChunks: () => [Buffer.from('Welcome')],
     });
     await systemQueue.close();
     const [queueId] = listQueue(layout).fresh;

@@ -11,7 +11,7 @@ import { Readable } from 'node:stream';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
-import { type MessageAction, mailStream, messageActionsDecider } from '#domain/mail/message-actions.ts';
+import { type MessageAction, messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
 import {
   PeerError,
   type PeerRequestOptions,
@@ -176,7 +176,7 @@ export class FakeCluster {
 
   /** Records an operator's action in the event log. */
   record(spoolId: string, act: MessageAction): void {
-    const stream = mailStream(spoolId);
+    const stream = messageStream(spoolId);
     this.#streams.set(stream, [
       ...(this.#streams.get(stream) ?? []),
       encodeEvent(messageActionsDecider, act) as StoredEvent,
@@ -266,7 +266,7 @@ export class FakeCluster {
         ackedPosition: null,
         twinHosts: [],
         version: '1',
-        reads: 1,
+        maxLogFormat: 1,
       };
     });
     return {
@@ -278,7 +278,7 @@ export class FakeCluster {
       reason: '',
       superseded,
       members: all.filter(({ node }) => this.#names.includes(node)),
-      former: all.filter(({ node }) => !this.#names.includes(node)),
+      formerMembers: all.filter(({ node }) => !this.#names.includes(node)),
       departure: this.#departure,
       spoolEpoch: this.spoolOf(self).epoch,
       leaseUntilNs: process.hrtime.bigint() + BigInt(LEASE_MS) * 1_000_000n,

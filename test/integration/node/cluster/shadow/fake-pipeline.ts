@@ -21,9 +21,13 @@ import { splitRemainingRecipients } from '#node/mail/protect/pipeline/plan/adopt
 import { poll } from '#node/platform/runtime/poll.ts';
 import { type QueueCommand, queueCommandSchema } from '#node/storage/queue/queue-command.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
-import { departedQueueIds, listQueue } from '#node/storage/queue/queue-listing.ts';
+import { listQueue, readRemovedQueueIds } from '#node/storage/queue/queue-listing.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
-import { buildHoldId, quarantineFilePath, writeSidecar } from '#node/storage/spool/quarantine-folder.ts';
+import {
+  buildQuarantineId,
+  quarantineFilePath,
+  writeSidecar,
+} from '#node/storage/spool/quarantine-folder.ts';
 import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { FakeGateway } from './fake-cluster.ts';
 
@@ -49,7 +53,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
 
   function route(spoolId: string, address: string, index: number): string | null {
     if (address.startsWith('held')) {
-      const holdId = buildHoldId(spoolId, [address]);
+      const holdId = buildQuarantineId(spoolId, [address]);
       writeSidecar(layout, {
         v: 1,
         holdId,
@@ -64,7 +68,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
       return null;
     }
     const queueId = buildQueueId(spoolId, index, [address]);
-    if (departedQueueIds(layout).has(queueId)) return queueId; // `send` drops such a file.
+    if (readRemovedQueueIds(layout).has(queueId)) return queueId; // `send` drops such a file.
     writeFileSync(queueFile(queueId), address);
     const recipients = [{ address, state: 'waiting' }];
     const isOnHold = extractOnHoldParts(readPriorProgress(layout, spoolId)?.sentIds ?? []).has(address);
@@ -110,7 +114,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
   async function leave(queueId: string): Promise<void> {
     journal({ gone: queueId });
     rmSync(queueFile(queueId), { force: true });
-    await gateway.tell({ type: 'gone', spoolId: extractSpoolId(queueId)!, queueId });
+    await gateway.tell({ type: 'dequeued', spoolId: extractSpoolId(queueId)!, queueId });
   }
 
   async function obey(command: QueueCommand): Promise<void> {
@@ -133,7 +137,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
       const { address } = recipients[0]!;
       const [verdict] = await gateway.verdicts(spoolId);
       if (verdict === 'drop') await leave(queueId);
-      if (verdict !== 'go' || held || address.startsWith('later')) continue;
+      if (verdict !== 'proceed' || held || address.startsWith('later')) continue;
       delivered.push(`${spoolId} ${address}`);
       await gateway.tell({ type: 'delivered', spoolId, queueId, to: [address] });
       await leave(queueId);

@@ -141,7 +141,7 @@ class Gateway {
             for (const [epoch, copyIds] of holder.copies.get(node) ?? []) {
               if (epoch < state.epoch)
                 for (const id of [...copyIds])
-                  if (!holder.getOwnerNotes(node).adopted.has(id)) copyIds.delete(id);
+                  if (!holder.getOwnerJournal(node).adopted.has(id)) copyIds.delete(id);
             }
             return { other, ids: [...holder.idsHeld(node, state.epoch)] };
           }),
@@ -194,7 +194,7 @@ class Gateway {
       queryAdopted: async (to, since, epoch, ids) => {
         const answer = await world.ask(node, to, (holder) => {
           holder.askedUnder.set(node, epoch);
-          const notes = holder.getOwnerNotes(node);
+          const notes = holder.getOwnerJournal(node);
           const copyIds = [...(holder.copies.get(node) ?? [])].flatMap(([at, set]) =>
             at < epoch ? [...set] : [],
           );
@@ -241,7 +241,7 @@ class Gateway {
         canClaim: (owner) => time.nowNs >= (this.promises.get(owner) ?? 0n),
       },
       adopt: async (owner, epoch, stand) => {
-        const notes = this.getOwnerNotes(owner);
+        const notes = this.getOwnerJournal(owner);
         const copyIds = this.idsHeld(owner, epoch);
         const own = [...copyIds].filter((id) => notes.adopted.get(id)?.to === node);
         const open = [...copyIds].filter((id) => !notes.adopted.has(id));
@@ -260,13 +260,13 @@ class Gateway {
         }
       },
       recordPreviousClaimant: async (owner, epoch, before) =>
-        void this.getOwnerNotes(owner).before.set(epoch, before),
+        void this.getOwnerJournal(owner).before.set(epoch, before),
       log: silent,
     });
     return [registry, ownSpool, takeover];
   }
 
-  /** Mirrors the wiring in holder-side.ts and owner-side.ts, and the notes in owner-notes.ts. */
+  /** Mirrors the wiring in holder-side.ts and owner-side.ts, and the notes in owner-journal.ts. */
   #beginPair(): void {
     const { world, node, life } = this;
     const { time } = world;
@@ -281,13 +281,13 @@ class Gateway {
       [...(this.copies.get(owner)?.values() ?? [])].filter((copyIds) => copyIds.delete(id)).length > 0;
     this.standby = new StandbyTakeover({
       ...shared,
-      afterMs: () => TAKEOVER_MS,
+      takeoverAfterMs: () => TAKEOVER_MS,
       nowMs: () => time.nowMs,
-      getOwnerNotes: (owner) => this.#unclaimedNotesOf(owner),
+      getOwnerJournal: (owner) => this.#unclaimedNotesOf(owner),
       listCopyIds: (owner) =>
         [...(this.copies.get(owner)?.values() ?? [])].flatMap((copyIds) => [...copyIds]),
       canClaim: (owner) => time.nowNs >= (this.promises.get(owner) ?? 0n),
-      take: async (owner, ids) => {
+      adopt: async (owner, ids) => {
         for (const id of ids.filter((candidate) => removeCopy(owner, candidate))) world.adopt(this, id);
       },
       returnToOwner: async (owner, ids) => {
@@ -322,7 +322,7 @@ class Gateway {
   }
 
   #unclaimedNotesOf(owner: string): UnclaimedNotes {
-    const notes = this.getOwnerNotes(owner);
+    const notes = this.getOwnerJournal(owner);
     return {
       unclaimed: notes.unclaimed,
       ownerSupportsUnclaimed: notes.ownerSupportsUnclaimed,
@@ -349,7 +349,7 @@ class Gateway {
     };
   }
 
-  getOwnerNotes(owner: string): Notes {
+  getOwnerJournal(owner: string): Notes {
     const notes = this.notes.get(owner) ?? {
       adopted: new Map(),
       before: new Map(),
@@ -361,7 +361,7 @@ class Gateway {
   }
 
   note(owner: string, ids: readonly string[], epoch: number, to: string): void {
-    const { adopted } = this.getOwnerNotes(owner);
+    const { adopted } = this.getOwnerJournal(owner);
     for (const id of ids) if (!adopted.has(id)) adopted.set(id, { epoch, to });
   }
 
@@ -375,7 +375,7 @@ class Gateway {
     const stand = this.takeover.getSpoolState(of);
     if (stand?.owner !== this.node || stand.epoch !== epoch || (this.askedUnder.get(of) ?? 0) > epoch)
       return null;
-    const { adopted } = this.getOwnerNotes(of);
+    const { adopted } = this.getOwnerJournal(of);
     const copyIds = new Set([...(this.copies.get(of)?.values() ?? [])].flatMap((set) => [...set]));
     const granted = ids.filter((id) => !copyIds.has(id) && (adopted.get(id)?.to ?? holder) === holder);
     this.note(of, granted, epoch, holder);
@@ -502,7 +502,7 @@ export class FencingWorld {
         ackedPosition: null,
         twinHosts: [],
         version: '',
-        reads: 1,
+        maxLogFormat: 1,
       };
     });
     const { epoch } = this.engine.spools.get(self)!;
@@ -515,7 +515,7 @@ export class FencingWorld {
       quorum,
       reason: '',
       members,
-      former: [],
+      formerMembers: [],
       departure: null,
       spoolEpoch: epoch,
       leaseUntilNs,
@@ -617,9 +617,9 @@ export class FencingWorld {
     if (id === undefined || isDeferred) return;
     const { fence } = gateway;
     const asks = fence.askUnless !== '' && !id.startsWith(fence.askUnless);
-    const verdict = !asks && this.time.nowNs < fence.openUntilNs ? 'go' : gateway.ownSpool.verdict(id);
+    const verdict = !asks && this.time.nowNs < fence.openUntilNs ? 'proceed' : gateway.ownSpool.verdict(id);
     if (verdict === 'drop') gateway.mails.delete(id);
-    if (verdict !== 'go') return;
+    if (verdict !== 'proceed') return;
     const mail = this.mails.get(id);
     if (!mail) return;
     const isExcused = this.controls.pair && (this.#isApart(gateway) || gateway.togetherMs < NOTICE_MS);
@@ -636,7 +636,7 @@ export class FencingWorld {
     if (!holder || epoch === null) return;
     void this.ask(gateway.node, holder, (other) => {
       if (other.takeover.findNewerClaim(gateway.node, epoch)) return;
-      if (other.getOwnerNotes(gateway.node).unclaimed.has(id)) return;
+      if (other.getOwnerJournal(gateway.node).unclaimed.has(id)) return;
       for (const ids of other.copies.get(gateway.node)?.values() ?? []) ids.delete(id);
     });
   }

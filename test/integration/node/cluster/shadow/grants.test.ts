@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { afterEach, describe, it, type TestContext } from 'node:test';
 import { copyRoutes } from '#node/cluster/shadow/holder/copy-routes.ts';
 import { CopyStore } from '#node/cluster/shadow/holder/copy-store.ts';
-import { OwnerNotes } from '#node/cluster/shadow/holder/owner-notes.ts';
+import { OwnerJournal } from '#node/cluster/shadow/holder/owner-journal.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { FakeCluster } from './fake-cluster.ts';
@@ -25,12 +25,12 @@ const whoHas = (id: string): string[] =>
 /** The responses of `c`, which has owned the spool of `a` since epoch 2. */
 function claimant(t: TestContext): {
   readonly store: CopyStore;
-  readonly notes: OwnerNotes;
+  readonly notes: OwnerJournal;
   ask(from: string, what: string, question: object): Promise<unknown>;
 } {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-grants-'));
   const store = new CopyStore(folder, 0);
-  const notes = new OwnerNotes(store.ownerFolder('a'));
+  const notes = new OwnerJournal(store.ownerFolder('a'));
   t.after(async () => {
     await Promise.all([notes.close(), store.close()]);
     rmSync(folder, { recursive: true });
@@ -38,7 +38,7 @@ function claimant(t: TestContext): {
   const routes = copyRoutes({
     self: () => 'c',
     store,
-    getOwnerNotes: () => notes,
+    getOwnerJournal: () => notes,
     standby: { recordContact: () => {} },
     takeover: { getSpoolState: () => ({ epoch: 2, owner: 'c' }), findNewerClaim: () => null },
   } as unknown as Parameters<typeof copyRoutes>[0]);

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { onHoldMarker } from '#node/cluster/shadow/protocol/progress.ts';
-import type { Uncopied } from '#node/cluster/shadow/protocol/uncopied.ts';
+import type { UncopiedMessages } from '#node/cluster/shadow/protocol/uncopied.ts';
 import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
@@ -46,7 +46,7 @@ describe('the standby without its voter', { concurrency: true }, () => {
     world.cluster.lapse('b');
     const reported = async (): Promise<unknown[]> => {
       const { mirrored, unmirrored } = world.cluster.at('b').shadow.counts();
-      const { ids } = (await world.cluster.ask('b', 'b', 'GET', '/uncopied')) as Uncopied;
+      const { ids } = (await world.cluster.ask('b', 'b', 'GET', '/uncopied')) as UncopiedMessages;
       return [mirrored, unmirrored, ids];
     };
     assert.deepEqual(await reported(), [1, 0, []]);

@@ -6,7 +6,7 @@ import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import {
-  buildHoldId,
+  buildQuarantineId,
   deleteQuarantineEntry,
   listQuarantineEntries,
 } from '#node/storage/spool/quarantine-folder.ts';
@@ -90,7 +90,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     world.waiting.delete(sent);
     await world.stop('b');
     await world.start('b');
-    await world.until(async () => (await world.cluster.at('b').verdicts(later))[0] === 'go', 'fenced');
+    await world.until(async () => (await world.cluster.at('b').verdicts(later))[0] === 'proceed', 'fenced');
     assert.deepEqual([standbyOf(world).takenOver, standbyOf(world).heldFor], [3, []]);
     world.cluster.cutLink('a', 'b');
     await world.start('a');
@@ -108,7 +108,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     await voterDies(world);
     await world.until(() => standbyOf(world).takeover?.outlook === 'due', 'no outlook');
     await voterReturns(world);
-    await world.until(async () => (await world.cluster.at('a').verdicts(id))[0] === 'go', 'fenced');
+    await world.until(async () => (await world.cluster.at('a').verdicts(id))[0] === 'proceed', 'fenced');
     await world.check('restart');
     assert.deepEqual([world.ownerOf(id).node, standbyOf(world).adopted], ['a', 0]);
   });
@@ -141,7 +141,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     await untilOn(world, 'b', [untouched, deleted, partly, stopped, twice]);
     await untilOn(world, 'a', [ofStandby]);
     const { layout } = world.cluster.at('a');
-    deleteQuarantineEntry(layout, buildHoldId(deleted, [QUARANTINED]));
+    deleteQuarantineEntry(layout, buildQuarantineId(deleted, [QUARANTINED]));
     submitQueueCommand(
       layout,
       { command: 'hold', queueId: buildQueueId(stopped, 0, [LATER]), by: 'test' },
@@ -152,7 +152,10 @@ describe('the standby of a pair', { concurrency: true }, () => {
     for (const id of [deleted, twice]) world.waiting.delete(id);
     await world.stop('a');
     await world.start('a');
-    await world.until(async () => (await world.cluster.at('a').verdicts(untouched))[0] === 'go', 'fenced');
+    await world.until(
+      async () => (await world.cluster.at('a').verdicts(untouched))[0] === 'proceed',
+      'fenced',
+    );
     healLine(world);
     await world.check('heal');
     const owners = [untouched, partly, stopped, ofStandby].map((id) => world.ownerOf(id).node);
@@ -189,7 +192,7 @@ describe('the standby of a pair', { concurrency: true }, () => {
     assert.equal(await cluster.at('b').accept(id, Buffer.from(LATER)), false);
     world.waiting.add(id);
     await world.until(() => standbyOf(world).takeover?.outlook === 'done', 'not alone');
-    assert.deepEqual(await cluster.at('b').verdicts(id), ['go']); // Its delivery may have begun.
+    assert.deepEqual(await cluster.at('b').verdicts(id), ['proceed']); // Its delivery may have begun.
     cluster.mendLink('a', 'b');
     await world.until(() => standbyOf(world).mirrored === 1, 'not copied');
     cluster.tellAll();

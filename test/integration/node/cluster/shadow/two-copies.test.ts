@@ -11,12 +11,12 @@ import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts
 import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { onHoldMarker } from '#node/cluster/shadow/protocol/progress.ts';
 import { watchSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts';
-import type { Uncopied } from '#node/cluster/shadow/protocol/uncopied.ts';
+import type { UncopiedMessages } from '#node/cluster/shadow/protocol/uncopied.ts';
 import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import {
-  buildHoldId,
+  buildQuarantineId,
   deleteQuarantineEntry,
   listQuarantineEntries,
 } from '#node/storage/spool/quarantine-folder.ts';
@@ -87,8 +87,8 @@ describe('waiting messages', { concurrency: true }, () => {
       rmSync(join(world.cluster.at('a').layout.spoolRetained, `${id}.sgf`));
     await world.restart('a');
     await world.start('b');
-    const uncopied = async (): Promise<Uncopied> =>
-      (await world.cluster.ask('b', 'a', 'GET', '/uncopied')) as Uncopied;
+    const uncopied = async (): Promise<UncopiedMessages> =>
+      (await world.cluster.ask('b', 'a', 'GET', '/uncopied')) as UncopiedMessages;
     const expected = JSON.stringify({ count: 1, ids: [deferred], withoutOriginal: 1 });
     await world.until(async () => JSON.stringify(await uncopied()) === expected, 'not named');
     await world.until(() => findCopies(world.cluster.at('b'), quarantined).length === 1, 'not copied');
@@ -132,14 +132,14 @@ describe('what an operator has deleted', { concurrency: true }, () => {
   it('loses its copy', async (t) => {
     const world = await worldOf(t, 'a', 'b');
     const id = await world.accept('a', QUARANTINED);
-    assert.ok(deleteQuarantineEntry(world.cluster.at('a').layout, buildHoldId(id, [QUARANTINED])));
+    assert.ok(deleteQuarantineEntry(world.cluster.at('a').layout, buildQuarantineId(id, [QUARANTINED])));
     await world.until(() => findCopies(world.cluster.at('b'), id).length === 0, 'the copy is still there');
   });
 
   it('does not come back with the rest of the message in a drain', async (t) => {
     const world = await worldOf(t, 'a', 'b');
     const id = await world.accept('a', QUARANTINED, QUARANTINED_TOO);
-    assert.ok(deleteQuarantineEntry(world.cluster.at('a').layout, buildHoldId(id, [QUARANTINED])));
+    assert.ok(deleteQuarantineEntry(world.cluster.at('a').layout, buildQuarantineId(id, [QUARANTINED])));
     await world.drain('a');
     assert.deepEqual(quarantinedRecipients(world, id), [QUARANTINED_TOO]);
   });
@@ -151,8 +151,8 @@ describe('what an operator has deleted', { concurrency: true }, () => {
     await cluster.at('a').accept(id, Buffer.from('sealed'));
     const notice = buildQueueId(id, 2, [NOW, 'password']);
     const acts = [
-      ['HeldMailDropped', buildHoldId(id, [QUARANTINED]), QUARANTINED],
-      ['HeldMailReturned', buildHoldId(id, [QUARANTINED_TOO]), QUARANTINED_TOO],
+      ['HeldMailDropped', buildQuarantineId(id, [QUARANTINED]), QUARANTINED],
+      ['HeldMailReturned', buildQuarantineId(id, [QUARANTINED_TOO]), QUARANTINED_TOO],
       ['QueuedMailDeleted', buildQueueId(id, 0, [LATER]), LATER],
       ['QueuedMailDeleted', notice, NOW],
     ] as const;

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { chooseEncryptionAlgorithms } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
-import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import { decryptEnvelopedData } from '#node/formats/crypto/cms/open-envelope.ts';
 import { findProfileCapabilities } from '#node/formats/crypto/cms/sending-profiles.ts';
 import { checkExtensions } from '#node/formats/extensions/check-extensions.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
@@ -39,7 +39,7 @@ describe('the extension that the documentation shows', () => {
     return Buffer.concat([...made.chunks()]);
   };
   const opened = async (cms: Buffer): Promise<{ algorithms: readonly string[]; content: Buffer }> => {
-    const { algorithms, outcome, content } = await openEnvelope({
+    const { algorithms, outcome, content } = await decryptEnvelopedData({
       cms: () => [cms],
       keys: [{ keyId: 'rsa-2048', certificate: users.person('rsa-2048').certificate }],
       port: users.port,

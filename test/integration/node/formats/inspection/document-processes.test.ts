@@ -259,8 +259,8 @@ describe('a document process', () => {
   });
 
   it('does not count the time without a processor', async (t) => {
-    const { unreadable, tookMs } = await started(t).read(request('sleep 600', { timeoutMs: 500 }));
-    assert.deepEqual([unreadable, tookMs < 500], [[], true]);
+    const { unreadable, cpuTimeMs } = await started(t).read(request('sleep 600', { timeoutMs: 500 }));
+    assert.deepEqual([unreadable, cpuTimeMs < 500], [[], true]);
   });
 
   it('keeps a process free of the searches for drafts', async (t) => {

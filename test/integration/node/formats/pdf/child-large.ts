@@ -47,7 +47,7 @@ const octets: Octets = {
 function run(): number {
   const parsed = parseMime(octets);
   if (parsed.kind === 'failed') throw new Error(parsed.detail);
-  const made = makePdf({ ...pdfRequest(textMail('x', 'x')), octets, entity: parsed.mail });
+  const made = makePdf({ ...pdfRequest(textMail('x', 'x')), octets, entity: parsed.value });
   if ('refused' in made) throw new Error(made.refused);
   const hash = createHash('sha256');
   let written = 0;

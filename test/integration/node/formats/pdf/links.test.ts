@@ -67,7 +67,7 @@ describe('a link in a PDF', () => {
   });
 
   it('to large files is a button on the cover, which does not claim that they are inside', () => {
-    const files = { address: 'https://mail.example/f', hasSamePassword: true };
+    const files = { url: 'https://mail.example/f', hasSamePassword: true };
     const { links, pages } = seen(textMail('Files', 'Text'), { files });
     assert.equal(links[0], 'Open attachments > https://mail.example/f');
     assert.doesNotMatch(pages[0] ?? '', /inside this document/);

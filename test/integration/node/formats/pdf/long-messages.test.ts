@@ -39,7 +39,7 @@ describe('a message of hundreds of pages', () => {
   it("is truncated when time runs out, and the next recipient's PDF still has its beginning", () => {
     const parsed = parseMime(toOctets(textMail('x', 'x')));
     assert.ok(parsed.kind === 'continue');
-    const entity = parsed.mail;
+    const entity = parsed.value;
     const line = 'a line of this letter '.repeat(50);
     const blocks = Array.from({ length: 100 }, () => paragraph([textRun(line, BODY_STYLE)]));
     let nowMs = 0;

@@ -185,9 +185,7 @@ describe('the PDF of a message', () => {
       );
     });
     withPdf(renderPdf(MAIL, { reply: null }), (disk) => assert.doesNotMatch(disk.opened(), /\/URI/));
-    assert.throws(() =>
-      makePdf(pdfRequest(MAIL, { reply: { address: 'http://plain.example/', untilMs: 0 } })),
-    );
+    assert.throws(() => makePdf(pdfRequest(MAIL, { reply: { url: 'http://plain.example/', untilMs: 0 } })));
   });
 
   it('is tagged, has bookmarks, a title and its language', () => {
@@ -231,7 +229,7 @@ describe('the PDF of a message', () => {
   });
 
   it('links to the message itself, with different wording, if it is read online', () => {
-    const reply = { address: 'https://mail.clinic.example/pdf/1/2', untilMs: 1, opensMessage: true as const };
+    const reply = { url: 'https://mail.clinic.example/pdf/1/2', untilMs: 1, opensMessage: true as const };
     withPdf(renderPdf(MAIL, { reply }), (disk) => {
       const text = disk.text();
       assert.ok(text.includes('Open in browser') && !text.includes('Reply securely'), text);

@@ -6,7 +6,7 @@ import { it, type TestContext } from 'node:test';
 import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
 import { offerPairing } from '#node/partners/webmail/link/offer-pairing.ts';
 import { issuePairingToken, openPairing } from '#node/partners/webmail/link/pairing.ts';
-import { readOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
+import { readPairingOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import { discardDemoMailboxes } from '#node/partners/webmail/store/demo-mailboxes.ts';
 import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
@@ -23,7 +23,8 @@ async function stage(t: TestContext) {
   writeFileSync(demoFile, 'tryOut: true\n');
   const demo = loadSettings(demoFile, undefined);
   const layout = dataLayout(demo.data);
-  for (const folder of [layout.webmail, dirname(layout.webmailOffer)]) mkdirSync(folder, { recursive: true });
+  for (const folder of [layout.webmail, dirname(layout.webmailPairingOffer)])
+    mkdirSync(folder, { recursive: true });
   return { server, layout, demoStartsWebmail: () => isProcessEnabled('webmail', demo, layout) };
 }
 
@@ -31,7 +32,7 @@ function pairBuiltIn(layout: Layout, { isDemo }: { isDemo: boolean }): void {
   discardDemoMailboxes(layout.webmail, { isDemo, isBuiltIn: true, wasBuiltIn: false });
   const endpoint = { fingerprint: FINGERPRINT, port: 1, linkPort: 2 };
   const pairing = offerPairing(layout, openPairing(layout.webmail, Date.now), endpoint);
-  assert.equal(pairing.pair('demo certificate', readOffer(layout)!.secret, 'demo'), 'paired');
+  assert.equal(pairing.pair('demo certificate', readPairingOffer(layout)!.secret, 'demo'), 'paired');
 }
 
 function pairWithToken({ webmail }: Layout): void {
@@ -56,7 +57,7 @@ it('runs its server in a new folder, and on the store of a built-in server', asy
 it('recognises its own store without the offer, which a backup leaves out', async (t) => {
   const { layout, demoStartsWebmail } = await stage(t);
   pairBuiltIn(layout, { isDemo: true });
-  rmSync(layout.webmailOffer);
+  rmSync(layout.webmailPairingOffer);
   assert.equal(demoStartsWebmail(), true);
 });
 

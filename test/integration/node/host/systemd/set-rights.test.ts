@@ -157,8 +157,8 @@ describe('the data folder of a single-user version', {
   });
 
   it('lets built-in webmail offer its pairing secret to `web`, but not change the mode of the machine', () => {
-    assert.ok(makes('webmail', layout.webmailOffer));
-    assert.deepEqual(readers(layout.webmailOffer), ['start', 'web', 'webmail']);
+    assert.ok(makes('webmail', layout.webmailPairingOffer));
+    assert.deepEqual(readers(layout.webmailPairingOffer), ['start', 'web', 'webmail']);
     assert.deepEqual(
       ALL_PROCESSES.filter((who) => makes(who, webmailOnlyMarker(layout))),
       [],

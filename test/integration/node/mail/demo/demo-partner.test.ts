@@ -21,7 +21,7 @@ import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 const root = mkdtempSync(join(tmpdir(), 'sealgate-mailbox-'));
 const layout = dataLayout(root);
 const now = Date.now();
-const NOBODY: PartnerTrustStore = { authorities: [], openPgpKeys: [] };
+const NOBODY: PartnerTrustStore = { caCertificates: [], openPgpKeys: [] };
 const CONTENT = 'Content-Type: text/plain; charset=utf-8\r\n\r\nGrüße, the plans\r\n';
 const YEARS_3_MS = 3 * 365 * 86_400_000;
 
@@ -51,7 +51,7 @@ function certifyAlice(): void {
 
 /** A partner that has been given the CA's certificate. */
 const knownCa = () => ({
-  authorities: [alice.run(['x509', '-in', 'ca.pem', '-outform', 'der'])],
+  caCertificates: [alice.run(['x509', '-in', 'ca.pem', '-outform', 'der'])],
   openPgpKeys: [],
 });
 
@@ -178,7 +178,7 @@ describe('the partner replies', () => {
           `--b\r\nContent-Type: application/octet-stream\r\n\r\n${message.toString('latin1')}\r\n--b--\r\n`,
         'latin1',
       );
-      const trustStore = { authorities: [], openPgpKeys: [key] };
+      const trustStore = { caCertificates: [], openPgpKeys: [key] };
       const request = { raw, recipients: [DEMO_PARTNER_PGP], trustStore, atMs: now };
       const { view } = await readAsPartner(layout, partner, request);
       assert.deepEqual([view.encryption, view.signature], ['opened', 'valid']);

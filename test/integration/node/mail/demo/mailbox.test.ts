@@ -50,7 +50,7 @@ describe('the mailbox', () => {
     assert.equal(second?.sender, null);
     const { raw } = await ipc.call<{ raw: Uint8Array }>('get', { id: first?.id });
     assert.equal(Buffer.from(raw).toString(), MAIL);
-    const known = { authorities: [], openPgpKeys: [] };
+    const known = { caCertificates: [], openPgpKeys: [] };
     const reading = await ipc.call<{ text: string }>('open', { id: first?.id, trustStore: known });
     assert.equal(reading.text, 'hello\n');
   });
@@ -67,7 +67,7 @@ describe('the mailbox', () => {
       .build();
     await submit(port, { from: 'a@example.org', to: ['b@elsewhere.example'], mail: mail.toString() });
     const [newest] = await ipc.call<StoredMessage[]>('list', {});
-    const request = { id: newest?.id, trustStore: { authorities: [], openPgpKeys: [] } };
+    const request = { id: newest?.id, trustStore: { caCertificates: [], openPgpKeys: [] } };
     const { hasHtml, attachments } = await ipc.call('open', request);
     assert.ok(hasHtml);
     assert.equal(attachments.length, 1);

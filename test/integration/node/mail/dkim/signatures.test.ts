@@ -62,10 +62,10 @@ const header: QueueHeader = {
   traceId: 'a',
 };
 
-async function signed(pieces: Iterable<Uint8Array>): Promise<Buffer> {
+async function signed(chunks: Iterable<Uint8Array>): Promise<Buffer> {
   const ports = { keys, hostname: 'gateway.example.org', scratch: tmpdir() };
-  const copy = { header, pieces, writtenBy: { domain: DOMAIN } } as const;
-  return Buffer.concat([...(await finishCopy(copy, signing, ports)).pieces]);
+  const copy = { header, chunks, writtenBy: { domain: DOMAIN } } as const;
+  return Buffer.concat([...(await finishCopy(copy, signing, ports)).chunks]);
 }
 
 const verdicts = async (mail: Buffer): Promise<string[]> =>
@@ -138,9 +138,9 @@ describe('a DKIM signature', () => {
     const part = 'Content-Type: text/plain; charset=utf-8\r\n\r\nGr\u00fc\u00dfe\r\n';
     const mail = Buffer.from(`${old}From: J\u00f6rg <a@${DOMAIN}>\r\n${part}`);
     const ports = { keys, hostname: 'gateway.example.org', scratch: tmpdir() };
-    const copy = { header, pieces: [mail], writtenBy: { domain: DOMAIN }, untouched: true } as const;
+    const copy = { header, chunks: [mail], writtenBy: { domain: DOMAIN }, untouched: true } as const;
     const left = await finishCopy(copy, signing, ports);
-    const whole = Buffer.concat([...left.pieces]);
+    const whole = Buffer.concat([...left.chunks]);
     assert.ok(whole.subarray(-mail.length).equals(mail), whole.toString());
     assert.equal(left.header.envelope.body, '8BITMIME');
     assert.equal((await verdicts(whole)).filter((verdict) => verdict === 'pass').length, 2);
@@ -157,7 +157,7 @@ describe('hiding internal hosts', () => {
   const rest = `From: a@${DOMAIN}\r\n\r\nReceived: from the body\r\n`;
   const finished = async (mail: string, more: Partial<OutgoingCopy> = {}): Promise<Buffer> =>
     Buffer.concat([
-      ...(await finishCopy({ header, pieces: [Buffer.from(mail)], ...more }, signing, ports)).pieces,
+      ...(await finishCopy({ header, chunks: [Buffer.from(mail)], ...more }, signing, ports)).chunks,
     ]);
 
   it('keeps the number and dates of the hops, and a valid signature', async () => {

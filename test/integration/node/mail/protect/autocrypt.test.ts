@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
+import { decryptOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { listOwnOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import { Gnupg, mustRun } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
@@ -36,7 +36,7 @@ async function left(mail: string): Promise<Buffer> {
 const fieldOf = (mail: Buffer): string | null => {
   const parsed = parseMime(toOctets(mail));
   assert.ok(parsed.kind === 'continue');
-  return firstValue(parsed.mail.header, 'autocrypt');
+  return firstValue(parsed.value.header, 'autocrypt');
 };
 
 describe('the Autocrypt field', () => {
@@ -53,7 +53,7 @@ describe('the Autocrypt field', () => {
       ':signature packet',
     ]);
     const message = gpg.mustRun(['--encrypt', '--recipient', alice], 'an answer');
-    const opened = await openOpenPgp({
+    const opened = await decryptOpenPgp({
       message,
       ownKeys: listOwnOpenPgpKeys(stage.models, alice),
       keys: stage.gateway.ports.keys,

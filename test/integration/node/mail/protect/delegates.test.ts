@@ -119,7 +119,7 @@ describe('a delegate', () => {
     }));
     const list = { list: 'people', kind: 'people', version: 0, set, gone: [], size: 2 } as const;
     const rest = { losing: 0, confirmed: false, at: Date.now() };
-    const command = { type: 'ImportPeopleList', ...list, ...rest } as const;
+    const command = { type: 'ImportUserList', ...list, ...rest } as const;
     await execute(stage.gateway.ports.ledger, userListDecider, userListStream('people'), command, meta());
     const clear = `From: ${bob}\nSubject: hello\n\nhello\n`;
     for (const [absent, address] of [
@@ -144,7 +144,7 @@ describe('a delegate', () => {
     assert.deepEqual(receivers(await arrive(forAlice('one house'))), [alice, clerk]);
     const organisation = { type: 'AddOrganisation', name: 'town', at } as const;
     await execute(ledger, organisationDecider, organisationStream('town'), organisation, meta());
-    const choose = { type: 'ChooseOrganisation', organisation: 'town', at } as const;
+    const choose = { type: 'AssignOrganisation', organisation: 'town', at } as const;
     await execute(ledger, mailDomainDecider, stream, choose, meta());
     await stage.refresh();
     assert.deepEqual(receivers(await arrive(forAlice('two houses'))), [alice]);

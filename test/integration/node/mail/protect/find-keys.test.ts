@@ -38,10 +38,10 @@ async function found(there: Buffer, here: Buffer | null, address = bob): Promise
   const reported: FoundKeys[] = [];
   const answers: Record<string, (params: never) => unknown> = {
     keySources: () => ({ sources: ['Server'], waitMs: 5000 }),
-    queryKeySource: () => ({ kind: 'answered', found: { certificates: [], openPgp: [there] } }),
+    queryKeySource: () => ({ kind: 'success', found: { certificates: [], openPgp: [there] } }),
     openPgpSigners: () => ({ keys: [] }),
     partnerKey: () => here,
-    foundKeys: (keys: FoundKeys) => {
+    recordFoundKeys: (keys: FoundKeys) => {
       reported.push(keys);
       return { availableMethods: [] };
     },

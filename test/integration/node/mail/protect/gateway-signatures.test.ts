@@ -15,7 +15,7 @@ import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
 import { type OpensslCa, opensslCa } from '#test/support/gateway/openssl-ca.ts';
@@ -86,7 +86,7 @@ async function assign(key: string, target = DOMAIN, type: 'AssignKey' | 'Unassig
 async function imported(der: Uint8Array): Promise<string> {
   const certificate = readCertificate(der);
   const { sha256 } = certificate;
-  const facts = toCertificateFacts(certificate, null);
+  const facts = toCertificateDetails(certificate, null);
   const at = Date.now();
   const command = { type: 'ImportCertificate', origin: 'operator', ...facts, keyKnownFor: [], at } as const;
   const { ledger } = partnerStage.gateway.ports;
@@ -104,9 +104,7 @@ const domainUser = () =>
 describe('a message with a domain signature', () => {
   it('in S/MIME verifies with OpenSSL, and names the domain', async () => {
     const mail = await signed({ as: 'domain' });
-    const authorities = [...ours.models.authorities.authorities()].map(({ facts }) =>
-      fromBase64Url(facts.der),
-    );
+    const authorities = [...ours.models.cas.listActive()].map(({ facts }) => fromBase64Url(facts.der));
     const root = authorities.find((der) => readCertificate(der).isSelfIssued);
     openssl.run(['x509', '-inform', 'DER', '-out', 'ours.pem'], Buffer.from(root ?? assert.fail()));
     const text = openssl.run(['cms', '-verify', '-CAfile', 'ours.pem', '-signer', 'gateway.pem'], mail);

@@ -77,7 +77,7 @@ const MAILBOXES: RewrittenMail['mailboxes'] = new Map(
         password: 1,
         isNew: true,
         isRenewed: false,
-        isChosen: false,
+        hasOwnPassword: false,
         sharedBy: 'alice@example.org',
         delivery: 'sender',
         url: 'https://mail.example.org/',
@@ -218,20 +218,20 @@ async function queuedOf(
   } as unknown as SpoolHeader;
   const parsed = parseMail({ header, octets: toOctets(Buffer.from(message)) });
   assert.ok(parsed.kind === 'continue');
-  const policy = { book: compileRuleSet(ruleSet) };
+  const policy = { ruleSet: compileRuleSet(ruleSet) };
   const askFacts = async (question: object) => ({
     facts: factsAbout(question as FactsRequest),
     policy,
     getPolicy: () => policy,
   });
-  const { mail, facts } = await classify(parsed.mail, askFacts, () => assert.fail('no directory here'));
+  const { mail, facts } = await classify(parsed.value, askFacts, () => assert.fail('no directory here'));
   const opened = await decryptMessage(mail, facts, () => ruleSet, ports);
-  const searched = await withContentFindings(opened, () => policy.book, ports.callMain);
+  const searched = await withContentFindings(opened, () => policy.ruleSet, ports.callMain);
   const planned = {
     ...searched,
     plans: planMessage(
       await withTlsFacts(searched, { facts, getPolicy: () => policy }, ports),
-      () => policy.book,
+      () => policy.ruleSet,
     ),
   };
   const commands = new Set<string>();
@@ -276,7 +276,7 @@ describe('a message whose rule requires encryption', () => {
     let sealed = 0;
     let bound = 0;
     const check = async (given: Random): Promise<void> => {
-      for (const { header, pieces } of await queuedOf(given, folder.layout)) {
+      for (const { header, chunks } of await queuedOf(given, folder.layout)) {
         if (header.tls) {
           bound += 1;
           assert.deepEqual(
@@ -286,7 +286,7 @@ describe('a message whose rule requires encryption', () => {
           assert.ok(existsSync(originalFilePath(folder.layout, header.queueId)));
           continue;
         }
-        const text = Buffer.from(concatChunks(pieces)).toString('latin1');
+        const text = Buffer.from(concatChunks(chunks)).toString('latin1');
         assert.ok(
           !text.includes(SECRET) && !text.includes(Buffer.from(SECRET).toString('base64').slice(4, 16)),
         );
@@ -383,8 +383,8 @@ describe('a message that looks exempt from encryption', () => {
       `${HEADER}MIME-Version: 1.0\r\n${entity}\r\n`,
       ruleSet,
     );
-    return copies.flatMap(({ header, pieces }) => {
-      const text = Buffer.from(concatChunks(pieces)).toString('latin1');
+    return copies.flatMap(({ header, chunks }) => {
+      const text = Buffer.from(concatChunks(chunks)).toString('latin1');
       const isEnveloped = /smime-type=enveloped-data/.test(text) && !text.includes(entity.slice(-60));
       const form = text.includes(entity) ? 'unchanged' : isEnveloped ? 'encrypted' : 'changed';
       const external = header.envelope.recipients.filter(({ address }) => TO.includes(address));

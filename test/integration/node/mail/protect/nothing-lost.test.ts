@@ -269,7 +269,7 @@ async function delivered(version: MessageVersion, isBinary: boolean): Promise<Bu
     { keys: { mac: async () => bytes('mac') } } as unknown as PipelinePorts,
   );
   return Buffer.from(
-    concatChunks(isBinary ? (toSevenBitForm(octets)?.pieces() ?? assert.fail()) : octets.chunks()),
+    concatChunks(isBinary ? (toSevenBitForm(octets)?.chunks() ?? assert.fail()) : octets.chunks()),
   );
 }
 

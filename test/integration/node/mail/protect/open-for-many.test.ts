@@ -60,7 +60,7 @@ async function openedFor(
     () => ({}),
     { settings: { layout: { scratch: users.folder } }, keys } as unknown as PipelinePorts,
   );
-  return { opened: [...versions.values()].map(({ opened }) => opened), readings };
+  return { opened: [...versions.values()].map(({ isUnwrapped }) => isUnwrapped), readings };
 }
 
 describe('a message that is encrypted to a domain key', () => {
@@ -70,7 +70,7 @@ describe('a message that is encrypted to a domain key', () => {
     const recipient = {
       certificate: domain.certificate,
       transport: 'rsa-pkcs1',
-      namedBy: 'issuer-and-serial',
+      identifierType: 'issuer-and-serial',
     } as const;
     const cms = toBuffer(
       createEnvelope(chunkedContent(MAIL), { recipients: [recipient], algorithm: 'aes-256-gcm' }),
@@ -91,7 +91,8 @@ describe('a message that is encrypted to each user', () => {
   it('in S/MIME is decoded no more often for four than for two, and stays encrypted for a user whose key yields another content key', async () => {
     const named = (['p-256', 'x25519', 'rsa-2048', 'p-384'] as const).map((kind) => users.person(kind));
     const entries = named.map(
-      ({ certificate }) => ({ certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' }) as const,
+      ({ certificate }) =>
+        ({ certificate, transport: 'rsa-pkcs1', identifierType: 'issuer-and-serial' }) as const,
     );
     const part = pkcs7(
       toBuffer(createEnvelope(chunkedContent(MAIL), { recipients: entries, algorithm: 'aes-256-gcm' })),

@@ -47,7 +47,7 @@ async function opened(entity: string): Promise<MessageVersion> {
   assert.ok(parsed.kind === 'continue');
   const session = { receivedAtMs: 0 };
   const rest = { header: { session }, facts: { zone: 'outside' }, from: bob };
-  const mail = { octets, entity: parsed.mail, ...rest } as unknown as ClassifiedMail;
+  const mail = { octets, entity: parsed.value, ...rest } as unknown as ClassifiedMail;
   const recipient = { address: alice, isInternal: true, decryptCertificates: [], decryptOpenPgp: [] };
   const identity = { name: 'Bob', addresses: [bob], fingerprint: 'f', issuer: null, claimedAtMs: null };
   const ports = {
@@ -67,7 +67,7 @@ const textOf = (version: MessageVersion): string => Buffer.concat([...version.oc
 describe('a decrypted message', () => {
   it('has only CRLF line endings, whatever was in the envelope', async () => {
     const version = await opened('Content-Type: text/plain\r\n\r\none\n.\nMAIL FROM:<x>\rtwo\r\n');
-    assert.ok(version.opened);
+    assert.ok(version.isUnwrapped);
     assert.match(textOf(version), /\r\n\r\none\r\n\.\r\nMAIL FROM:<x>\r\ntwo\r\n$/);
     assert.equal(version.octets.slice(version.entity.bodyStart, version.entity.end)[3], 0x0d);
   });

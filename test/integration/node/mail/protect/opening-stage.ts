@@ -24,7 +24,7 @@ import type { VerificationKey } from '#node/formats/crypto/openpgp/verify.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { certificateAddresses } from '#node/formats/crypto/x509/mail-usage.ts';
 import { createPartnerPort, loadDemoPartner } from '#node/mail/demo/demo-partner.ts';
-import type { SentKey } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import type { ReceivedOpenPgpKey } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { decryptMessage } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
@@ -70,7 +70,7 @@ export interface OpeningStage {
   /** Overrides that trust for an address's key. */
   readonly standing: Map<string, Pick<VerificationKey, 'trusted' | 'blocked'>>;
   /** Keys that arrived with messages and would have been stored. */
-  readonly sentKeys: SentKey[];
+  readonly sentKeys: ReceivedOpenPgpKey[];
   remove(): void;
 }
 
@@ -96,7 +96,7 @@ export async function openingStage(
   for (const address of [bob, dora]) {
     openPgpKeys.set(address, gnupg.makeKey(address, ['Key-Type: EDDSA', 'Key-Curve: ed25519']));
   }
-  const sentKeys: SentKey[] = [];
+  const sentKeys: ReceivedOpenPgpKey[] = [];
   const standing: OpeningStage['standing'] = new Map();
   const aliceKey = keys.openPgp.key.getFingerprint();
   const recipient = {
@@ -118,7 +118,7 @@ export async function openingStage(
       });
       return { keys: await Promise.all(keys) };
     }
-    if (question === 'sentKey') sentKeys.push(params as SentKey);
+    if (question === 'recordReceivedKey') sentKeys.push(params as ReceivedOpenPgpKey);
     if (question !== 'signer') return null;
     if (validator) return validator(params as SignerQuery);
     const leaf = readCertificate((params as SignerQuery).certificate);
@@ -135,13 +135,13 @@ export async function openingStage(
     const octets = toOctets(bytes);
     const parsed = parseMime(octets);
     assert.ok(parsed.kind === 'continue');
-    const from = parseFrom(parsed.mail.header.fields);
+    const from = parseFrom(parsed.value.header.fields);
     const mail = {
       octets,
-      entity: parsed.mail,
+      entity: parsed.value,
       header: { session: { receivedAtMs: Date.now() }, envelope: { body } },
       facts: { zone: 'outside' },
-      from: from.ok ? from.address.text : null,
+      from: from.ok ? from.addressError.text : null,
     } as unknown as ClassifiedMail;
     const facts = { recipients: [recipient], validationRevision: null } as unknown as FactsResponse;
     const version = (await decryptMessage(mail, facts, () => ({}), ports)).versions.get(alice);
@@ -203,7 +203,7 @@ async function readingOf(version: MessageVersion, language: Language): Promise<R
   });
   const header = parseMime(toOctets(concatChunks(applyEdits(octets, entity.header, stamped))));
   assert.ok(header.kind === 'continue');
-  const fields = header.mail.header;
+  const fields = header.value.header;
   return {
     version,
     parts,

@@ -44,7 +44,7 @@ async function stamped(mail: Buffer): Promise<MessageVersion> {
   const octets = toOctets(received(mail));
   const tree = parseMime(octets);
   assert.ok(tree.kind === 'continue', 'held');
-  const version = { octets, entity: tree.mail, verdict: NO_PROTECTION, opened: false };
+  const version = { octets, entity: tree.value, verdict: NO_PROTECTION, opened: false };
   const group = {
     version,
     copy: { untouched: false, verify: null, headerEdits: [], protection: { encrypt: null } },
@@ -63,7 +63,7 @@ async function outgoing(mail: Buffer): Promise<Record<string, Buffer>> {
   const version = await stamped(mail);
   const inner = (purpose: 'smime' | 'openpgp', encrypts: boolean): Buffer =>
     Buffer.concat(
-      [...buildInnerEntity(version, purpose, encrypts, 'hidden').pieces()].map((p) => Buffer.from(p)),
+      [...buildInnerEntity(version, purpose, encrypts, 'hidden').chunks()].map((p) => Buffer.from(p)),
     );
   return {
     clear: Buffer.concat([...version.octets.chunks()].map((piece) => Buffer.from(piece))),

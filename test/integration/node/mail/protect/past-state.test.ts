@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { createPastStates } from '#node/mail/protect/requests/past-state.ts';
+import { createPastStateLoader } from '#node/mail/protect/requests/past-state.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { ReadModels } from '#projections/read-models.ts';
 
@@ -28,7 +28,7 @@ async function changesApplied(
   }));
   const models = new ReadModels();
   for (const event of events) models.apply(event);
-  const stateAt = createPastStates({
+  const stateAt = createPastStateLoader({
     models,
     layout: dataLayout(folder),
     nowMs: () => ACCEPTED_MS + 60 * MINUTE_MS,

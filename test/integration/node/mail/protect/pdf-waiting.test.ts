@@ -48,7 +48,7 @@ let cutOff = false;
 let fed = 0n;
 let outbox: Outbox;
 let facts = 0;
-let ports: PdfPasswordPorts & Pick<PdfWaitPorts, 'layout' | 'hostname' | 'finish'>;
+let ports: PdfPasswordPorts & Pick<PdfWaitPorts, 'layout' | 'hostname' | 'signSystemMail'>;
 
 /** The messenger records its requests and responds as configured. */
 let messenger: Server;
@@ -103,7 +103,7 @@ before(async () => {
     layout: gateway.layout,
     hostname: 'gateway.example.org',
     settings: settingsSchema.parse({}),
-    finish: async (copy) => copy,
+    signSystemMail: async (copy) => copy,
   };
   mkdirSync(dirname(gateway.layout.spoolOutbox), { recursive: true });
   outbox = openOutbox({
@@ -217,7 +217,7 @@ describe('a password that is delivered by the messenger', () => {
       refused.headers['sealgate-order'],
       'a repeated order is known',
     );
-    const { publicKey } = await gateway.ports.keys.signMessengerOrder({ data: new Uint8Array(0) });
+    const { publicKey } = await gateway.ports.keys.signMessengerRequest({ data: new Uint8Array(0) });
     const key = createPublicKey({
       key: { kty: 'OKP', crv: 'Ed25519', x: Buffer.from(publicKey).toString('base64url') },
       format: 'jwk',

@@ -179,7 +179,7 @@ describe('an OpenPGP file', () => {
       const part = file(name, content).replace('application/octet-stream', type);
       for (const read of [await beside(part), await stage.read(mailOf(part))])
         assert.deepEqual(
-          [read.files, read.status, read.version.opened],
+          [read.files, read.status, read.version.isUnwrapped],
           [{ [name]: content }, status, false],
         );
     }
@@ -260,7 +260,7 @@ describe('an encrypted message that is attached', () => {
       attached(enveloped()),
     );
     assert.doesNotMatch(read.text, /secret plans/);
-    assert.equal(read.version.opened, false);
+    assert.equal(read.version.isUnwrapped, false);
   });
 
   it('is not decrypted beside a wrapper that only the mail client would open', async () => {
@@ -279,7 +279,7 @@ describe('an encrypted message that is attached', () => {
       'Content-Description: x\rContent-Type: text/html\r\r<img src="http://evil.example/\r\n\r\nx';
     for (const part of [attached(enveloped()), enveloped()]) {
       const read = await stage.readBinary(Buffer.from(mailOf(multipart('multipart/mixed', hidden, part))));
-      assert.deepEqual([read.status, read.version.opened], ['not-opened', false]);
+      assert.deepEqual([read.status, read.version.isUnwrapped], ['not-opened', false]);
     }
   });
 
@@ -292,7 +292,10 @@ describe('an encrypted message that is attached', () => {
 
   it('is left unchanged if it cannot be decrypted, and the reason is reported', async () => {
     const read = await wrapped(FOOTER, attached(pkcs7(stage.cmsEncrypt(ENTITY, ['-des3']))));
-    assert.deepEqual([read.version.opened, read.subject], [false, '[a part could not be decrypted] plans']);
+    assert.deepEqual(
+      [read.version.isUnwrapped, read.subject],
+      [false, '[a part could not be decrypted] plans'],
+    );
     assert.match(read.report, /too weak/);
   });
 });
@@ -427,7 +430,7 @@ describe('what stays encrypted is reported, with the reason', () => {
       assert.equal(read.status, status, read.report);
       assert.match(read.report, report);
       assert.doesNotMatch(read.text, /secret plans, Gr/.test(entity()) ? /never/ : /secret plans, Gr.*evil/s);
-      assert.equal(read.version.opened, false, 'the mail stays as it came');
+      assert.equal(read.version.isUnwrapped, false, 'the mail stays as it came');
       assert.equal(read.subject !== 'plans', status === 'not-opened', read.subject);
     });
   }

@@ -148,7 +148,7 @@ describe('an alert', () => {
       facts as unknown as FactsResponse,
       ports as unknown as PipelinePorts,
     );
-    const from = alerts.map(({ pieces }) => /^From: .*$/m.exec(Buffer.concat(pieces).toString())?.[0]);
+    const from = alerts.map(({ chunks }) => /^From: .*$/m.exec(Buffer.concat(chunks).toString())?.[0]);
     assert.deepEqual(from, ['From: <MAILER-DAEMON@example.org>', 'From: <MAILER-DAEMON@gw.mother.example>']);
   });
 

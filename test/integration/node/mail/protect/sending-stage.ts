@@ -20,10 +20,10 @@ import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { type Delegation, delegationDecider, delegationStream } from '#domain/users/delegation.ts';
 import { userDecider, userStream } from '#domain/users/user.ts';
 import { offlineKeySearch } from '#node/admin/features/policy/rules/dry-runs.ts';
-import { toPartnerKeyFacts } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
+import { toPartnerKeyDetails } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import { describeKey } from '#node/formats/crypto/openpgp/public-key.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { classify } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
@@ -129,7 +129,7 @@ export async function sendingStage(): Promise<SendingStage> {
     mailbox: () => assert.fail('no webmail here'),
     findDeliveries: () => assert.fail('no traces here'),
     recall: async () => 'message',
-    recalledWhileWaiting: async () => [],
+    findRecalledRecipients: async () => [],
     search: offlineKeySearch(models),
     importFoundKeys: async () => {},
     timeStamp: () => assert.fail('no time stamp here'),
@@ -167,9 +167,9 @@ export async function sendingStage(): Promise<SendingStage> {
       assert.ok(parsed.kind === 'continue');
       const { published } = models.policy;
       assert.ok(published);
-      const policy = { book: compileRuleSet(published.book) };
+      const policy = { ruleSet: compileRuleSet(published.book) };
       const { mail, facts } = await classify(
-        parsed.mail,
+        parsed.value,
         async (question) => ({
           facts: await callMain('facts', { ...question, cachedRuleSets: [] }),
           policy,
@@ -178,7 +178,7 @@ export async function sendingStage(): Promise<SendingStage> {
         (addresses) => callMain('lookUpUsers', { addresses }),
       );
       const opened = await decryptMessage(mail, facts, () => published.book, ports);
-      const planned = { ...opened, plans: planMessage(opened, () => policy.book) };
+      const planned = { ...opened, plans: planMessage(opened, () => policy.ruleSet) };
       const commands = new Set(Object.values(effectiveCommands(published.book.commands)).flat());
       const { autocrypt = true, detachKeys = false, unpackWinmail } = published.book;
       const stampPolicy = {
@@ -195,13 +195,13 @@ export async function sendingStage(): Promise<SendingStage> {
         ports,
       );
       const done = await protectMessage(stamped, facts, commands, ports);
-      const copies = done.outgoing.flatMap(({ recipients, pieces }) => {
-        const whole = Buffer.from(concatChunks(pieces));
+      const copies = done.outgoing.flatMap(({ recipients, chunks }) => {
+        const whole = Buffer.from(concatChunks(chunks));
         return recipients.map(({ address }) => ({ to: address, octets: whole, kind: 'copy' as const }));
       });
       const notices = done.notices.map((notice) => ({
         to: notice.to,
-        octets: Buffer.from(concatChunks(notice.pieces)),
+        octets: Buffer.from(concatChunks(notice.chunks)),
         kind: 'notice' as const,
       }));
       for (const queued of [...copies, ...notices])
@@ -211,7 +211,7 @@ export async function sendingStage(): Promise<SendingStage> {
     async trust(publicKey) {
       const key = await describeKey(publicKey, Date.now());
       const { fingerprint } = key;
-      const facts = toPartnerKeyFacts(key);
+      const facts = toPartnerKeyDetails(key);
       const command = {
         type: 'ImportPartnerKey',
         origin: 'operator',
@@ -224,7 +224,7 @@ export async function sendingStage(): Promise<SendingStage> {
     },
     async importCertificate(pem) {
       const certificate = readCertificate(new NodeCertificate(pem).raw);
-      const facts = toCertificateFacts(certificate, null);
+      const facts = toCertificateDetails(certificate, null);
       const command = {
         type: 'ImportCertificate',
         ...facts,
@@ -239,7 +239,7 @@ export async function sendingStage(): Promise<SendingStage> {
       const at = Date.now();
       const time = { from: at - 60_000, until: at + 3_600_000 };
       const command = {
-        type: 'AppointDeputy',
+        type: 'AppointDelegate',
         ...time,
         keepsMail: true,
         withPrivate: false,
@@ -253,7 +253,7 @@ export async function sendingStage(): Promise<SendingStage> {
       const at = Date.now();
       const enrol = { type: 'EnrolPerson', address, name: '', language: 'en', at } as const;
       await execute(ledger, userDecider, userStream(address), enrol, meta());
-      await execute(ledger, userDecider, userStream(address), { type: 'RemovePerson', at }, meta());
+      await execute(ledger, userDecider, userStream(address), { type: 'RemoveUser', at }, meta());
       await refresh();
     },
     stop: () => gateway.stop(),

@@ -93,8 +93,8 @@ describe('a newer copy of a known key', () => {
     assert.equal(old.version.verdict.problem, 'expired');
     const read = await stage.read(mailOf(signed(withKey(greta), greta), from));
     assert.equal(read.status, 'verified', read.report);
-    const [sentKey] = stage.sentKeys;
-    assert.ok(sentKey?.signed && (sentKey.facts.expiresAt ?? 0) > Date.now());
+    const [recordReceivedKey] = stage.sentKeys;
+    assert.ok(recordReceivedKey?.signed && (recordReceivedKey.facts.expiresAt ?? 0) > Date.now());
   });
 
   it('is ignored if the message was altered', async () => {

@@ -5,7 +5,7 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { generalizedTime } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { signDetached } from '#node/formats/crypto/cms/sign.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { clockOf, madeStamp } from '#test/integration/node/formats/crypto/time-stamp/build-time-stamp.ts';
@@ -71,7 +71,7 @@ function trusting({ certificate }: TestCertificate): ReadModels {
       event: {
         type: 'CertificateImported',
         origin: 'operator',
-        ...toCertificateFacts(gone, null),
+        ...toCertificateDetails(gone, null),
         at: now - 9 * DAY,
       },
     },
@@ -97,7 +97,7 @@ after(() => stage?.remove());
 
 type Stamp = (signature: Uint8Array) => Promise<Uint8Array>;
 
-async function arrival(signer: TestCertificate, stamp?: Stamp): Promise<ReadMail> {
+async function arrival(signer: TestCertificate, requestTimeStamp?: Stamp): Promise<ReadMail> {
   const signature = await signDetached([Buffer.from(PART)], {
     certificate: signer.certificate,
     scheme: { scheme: 'ecdsa', hash: 'sha256' },
@@ -105,7 +105,7 @@ async function arrival(signer: TestCertificate, stamp?: Stamp): Promise<ReadMail
     signingTimeMs: now - 30 * DAY,
     otherCertificates: [],
     encryptionCertificate: null,
-    ...(stamp && { stamp }),
+    ...(requestTimeStamp && { requestTimeStamp }),
   });
   return stage.read(mailOf(clearSigned(PART, signature)));
 }

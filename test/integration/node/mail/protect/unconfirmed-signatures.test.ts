@@ -5,7 +5,7 @@ import { LANGUAGES } from '#domain/kernel/language.ts';
 import { stripForged } from '#domain/mail/status/forged-status.ts';
 import { removeGatewayTags } from '#domain/mail/status/subject-tags.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { type OpensslCa, opensslCa } from '#test/support/gateway/openssl-ca.ts';
@@ -77,7 +77,7 @@ describe('an S/MIME signature from an unknown CA', () => {
   for (const name of ['bob', 'issuing', 'root']) {
     it(`is NOT valid once the certificate "${name}" is distrusted`, async () => {
       const der = authority.run(['x509', '-in', `${name}.pem`, '-outform', 'DER']);
-      const facts = toCertificateFacts(readCertificate(der), null);
+      const facts = toCertificateDetails(readCertificate(der), null);
       const certificate = facts.sha256;
       const at = Date.now();
       const history = recorded(

@@ -74,7 +74,7 @@ async function connectTo(t: TestContext, ...rows: object[]) {
   const { scanners } = scanSettings.parse({ scanners: rows });
   const { calls, check } = serveScanners(scanners, (host, port) => connectTls({ host, port }));
   const fetchSocket = `${clamd.folder}/${randomBytes(4).toString('hex')}`;
-  const server = await startIpcServer(fetchSocket, { calls: { ...calls }, onFault: assert.ifError });
+  const server = await startIpcServer(fetchSocket, { calls: { ...calls }, onError: assert.ifError });
   const client = createScanClient({ fetchSocket });
   t.after(() => {
     client.close();
@@ -85,7 +85,7 @@ async function connectTo(t: TestContext, ...rows: object[]) {
     recipients: ['jörg@example.org'],
     peerAddress: '192.0.2.1',
     helo: 'mx.partner.example',
-    isInside: false,
+    isInternal: false,
   };
   async function scan(entity: string) {
     const mail = parseContent(toOctets(Buffer.from(`X-First: 1\r\nSubject: Results\r\n${entity}`, 'latin1')));

@@ -111,7 +111,7 @@ before(async () => {
         return 'recorded';
       },
     },
-    finish: async (copy) => copy,
+    signSystemMail: async (copy) => copy,
     isLeader: async () => true,
     gateways: { mayHaveUnmergedChanges: async () => false },
   };

@@ -76,8 +76,8 @@ it('needs another gateway only while copies are required', async (t) => {
   let isAlone = false;
   mkdirSync(dirname(layout.shadowSocket), { recursive: true });
   const peer = await startIpcServer(layout.shadowSocket, {
-    calls: { lacksHolder: () => isAlone },
-    onFault: () => {},
+    calls: { lacksReplicaTarget: () => isAlone },
+    onError: () => {},
   });
   t.after(() => peer.close());
   await reports(null, '220');

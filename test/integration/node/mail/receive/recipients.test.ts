@@ -94,14 +94,14 @@ describe('a recipient from outside', () => {
   });
 
   it('is deferred while other gateways may know it and this one is out of date', async () => {
-    const until = gateway.layout.receivePolicyUntil;
+    const until = gateway.layout.policyLeaseFile;
     writeFileSync(until, '0');
     await smtp.says('RCPT TO:<somebody@new.example>', '451 4.3.2');
     await smtp.says('RCPT TO:<bert@listed.example>', '451 4.3.2');
     await smtp.says('RCPT TO:<anna@listed.example>', 250);
     let untilMs = Date.now() - 1;
     const leaseServer = await serveValue(
-      gateway.layout.policyUntilSocket,
+      gateway.layout.policyLeaseSocket,
       () => String(untilMs),
       assert.ifError,
     );

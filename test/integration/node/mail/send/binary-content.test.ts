@@ -48,7 +48,7 @@ async function arrived(
 function contentOf(raw: Buffer): Buffer {
   const parsed = parseMime(toOctets(raw));
   assert.ok(parsed.kind === 'continue');
-  const part = [...walkEntities(parsed.mail)].find(
+  const part = [...walkEntities(parsed.value)].find(
     (entity) => entity.contentType.value === 'application/octet-stream',
   );
   return Buffer.concat([...decodedBody(toOctets(raw), part!)]);

@@ -62,8 +62,8 @@ async function start(script: HopScript, routes: (port: number) => Route[] = () =
 }
 
 async function queue(level: VerifiedTlsLevel, ...recipients: string[]): Promise<string> {
-  const { header, pieces } = newCopy({ recipients, header: { ignoresTlsDemands: true } }, send.clock.nowMs);
-  await send.writer.write([{ header: bindToTls(header, level), pieces }]);
+  const { header, chunks } = newCopy({ recipients, header: { ignoresTlsDemands: true } }, send.clock.nowMs);
+  await send.writer.write([{ header: bindToTls(header, level), chunks }]);
   return header.queueId;
 }
 

@@ -70,7 +70,7 @@ it('searches a large message for 8-bit bytes in turns, and finds one at any boun
     const scan = mail.scan();
     assert.equal(await Promise.race([otherWork, scan]), 'other work');
     await scan;
-    assert.equal(mail.facts.hasEightBit(), at !== null, `at ${at}`);
+    assert.equal(mail.contentInfo.hasEightBit(), at !== null, `at ${at}`);
     mail.close();
   }
 });

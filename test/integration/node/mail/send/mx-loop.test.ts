@@ -16,8 +16,8 @@ it('mail waits with a reason if DNS would only route it back to the gateway', as
   });
   const backup = await nextHop();
   const send = await runningSend([], {}, () => (_spec, options) => {
-    const { port } = options.avoid.length === 0 ? itself : backup;
-    return dialHost('127.0.0.1', port, { ...options, avoid: [] });
+    const { port } = options.excludedServers.length === 0 ? itself : backup;
+    return dialHost('127.0.0.1', port, { ...options, excludedServers: [] });
   });
   try {
     const queueId = await send.queue({ recipients: ['bob@ours.example'] });

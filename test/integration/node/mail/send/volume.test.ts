@@ -39,8 +39,8 @@ describe('messages of 50 MB', () => {
     const block = Buffer.from(line.repeat(Math.floor(MB / line.length)));
     async function queueLarge(blocks: number): Promise<void> {
       for (let i = 0; i < 4; i++) {
-        const { header, pieces } = newCopy({}, Date.now());
-        await folder.writer.write([{ header, pieces: [...pieces, ...Array<Buffer>(blocks).fill(block)] }]);
+        const { header, chunks } = newCopy({}, Date.now());
+        await folder.writer.write([{ header, chunks: [...chunks, ...Array<Buffer>(blocks).fill(block)] }]);
       }
       await empty(folder);
     }

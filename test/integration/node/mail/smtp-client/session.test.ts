@@ -38,7 +38,7 @@ async function connected(script: HopScript): Promise<void> {
     socket: connect(hop.port, '127.0.0.1'),
     hostname: '127.0.0.1',
     port: hop.port,
-    ownName: 'me.example',
+    heloName: 'me.example',
     tls: 'never',
     tlsOptions: {},
     timeouts,
@@ -90,8 +90,8 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
 
     it('gives every recipient the reply to a rejected MAIL, whatever the replies to RCPT and DATA', async () => {
       const refusals = [
-        [POSTFIX, '452 4.3.1 Insufficient system storage', 'later'],
-        [EXCHANGE, '452 4.3.1 Insufficient system resources (UsedDiskSpace)', 'later'],
+        [POSTFIX, '452 4.3.1 Insufficient system storage', 'deferred'],
+        [EXCHANGE, '452 4.3.1 Insufficient system resources (UsedDiskSpace)', 'deferred'],
         [EXIM, '550 sender verify fail', 'refused'],
       ] as const;
       await connected({ ehlo });
@@ -99,7 +99,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
         hop.script = { ehlo, disorder, on: (line) => (line.startsWith('MAIL') ? refusal : undefined) };
         const delivered = await sent();
         assert.deepEqual(formatResults(delivered), [`${outcome}: ${refusal}`, `${outcome}: ${refusal}`]);
-        assert.equal(delivered.end, 'replied');
+        assert.equal(delivered.termination, 'replied');
       }
       hop.script = { ehlo };
       assert.deepEqual(formatResults(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
@@ -114,7 +114,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
           return line.startsWith('RCPT') ? 'drop' : undefined;
         },
       });
-      assert.deepEqual(formatResults(await sent()), Array(2).fill('later: 451 4.7.1 Service unavailable'));
+      assert.deepEqual(formatResults(await sent()), Array(2).fill('deferred: 451 4.7.1 Service unavailable'));
       await hop.close();
       session.socket.destroy();
       await connected({
@@ -137,7 +137,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
       const delivered = await sent();
       assert.deepEqual(formatResults(delivered), [
         'refused: 550-5.1.1 no b 550 5.1.1 here',
-        'later: 451 4.3.0 not now',
+        'deferred: 451 4.3.0 not now',
       ]);
     });
 
@@ -149,7 +149,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
             line.startsWith('RCPT') ? '451 4.7.1 Greylisted' : line === 'DATA' ? data : undefined,
           body: () => '554 5.5.1 no valid recipients',
         });
-        assert.deepEqual(formatResults(await sent()), Array(2).fill('later: 451 4.7.1 Greylisted'));
+        assert.deepEqual(formatResults(await sent()), Array(2).fill('deferred: 451 4.7.1 Greylisted'));
         hop.script = { ehlo };
         assert.deepEqual(formatResults(await sent()), Array(2).fill('accepted: 250 2.0.0 Ok'));
         if (data === undefined) await hop.close();
@@ -161,9 +161,9 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
       const delivered = await sent();
       assert.deepEqual(
         delivered.results.map(({ outcome, status }) => [outcome, status]),
-        Array(2).fill(['later', '4.4.2']),
+        Array(2).fill(['deferred', '4.4.2']),
       );
-      assert.equal(delivered.end, 'lost');
+      assert.equal(delivered.termination, 'lost');
     });
 
     it('treats 421 as the end of the session at any point', async () => {
@@ -175,8 +175,8 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
           body: () => (verb === 'body' ? closing : undefined),
         });
         const delivered = await sent();
-        assert.deepEqual(formatResults(delivered), Array(2).fill(`later: ${closing}`), verb);
-        assert.equal(delivered.end, verb === 'body' ? 'lost' : 'lost-unused', verb);
+        assert.deepEqual(formatResults(delivered), Array(2).fill(`deferred: ${closing}`), verb);
+        assert.equal(delivered.termination, verb === 'body' ? 'lost' : 'lost-before-data', verb);
         assert.ok(session.socket.destroyed);
         if (verb !== 'body') await hop.close();
       }
@@ -186,7 +186,7 @@ for (const ehlo of [['PIPELINING', 'DSN', 'SIZE 1234'], ['AUTH=LOGIN']]) {
       await connected({ ehlo, midway: { afterBytes: 100_000, reply: '552 5.3.4 Message too big' } });
       const delivered = await sent('', [], Buffer.alloc(30_000_000, `${'x'.repeat(70)}\r\n`));
       assert.deepEqual(formatResults(delivered), Array(2).fill('refused: 552 5.3.4 Message too big'));
-      assert.equal(delivered.end, 'lost');
+      assert.equal(delivered.termination, 'lost');
       assert.equal(hop.mails.length, 0);
     });
   });
@@ -196,12 +196,12 @@ describe('a server on port 465', () => {
   it('gets implicit TLS', async () => {
     const ca = testCa();
     hop = await nextHop({ tlsAtOnce: ca.server('IP:127.0.0.1') });
-    for (const tls of ['never', 'offered', 'demanded'] as const) {
+    for (const tls of ['never', 'offered', 'required'] as const) {
       session = await openSession({
         socket: connect(hop.port, '127.0.0.1'),
         hostname: '127.0.0.1',
         port: 465, // The route's port; the test server listens on another.
-        ownName: 'me.example',
+        heloName: 'me.example',
         tls,
         tlsOptions: { ca: ca.pem },
         timeouts,
@@ -236,11 +236,11 @@ describe('a reply', () => {
     ['250 Ok', false, 'accepted', '2.0.0'],
     ['550 5.1.1 unknown', true, 'refused', '5.1.1'],
     ['550 4.1.1 odd', true, 'refused', '5.0.0'],
-    ['450-4.2.1 first\n450 4.2.1 second', true, 'later', '4.2.1'],
-    ['552 too many recipients', true, 'later', '4.5.3'],
+    ['450-4.2.1 first\n450 4.2.1 second', true, 'deferred', '4.2.1'],
+    ['552 too many recipients', true, 'deferred', '4.5.3'],
     ['552 5.2.2 mailbox full', true, 'refused', '5.2.2'],
-    ['354 what', false, 'later', '4.5.0'],
-    ['', false, 'later', '4.5.0'],
+    ['354 what', false, 'deferred', '4.5.0'],
+    ['', false, 'deferred', '4.5.0'],
   ];
   for (const [reply, toRcpt, outcome, status] of cases) {
     it(`"${reply.slice(0, 24)}" is ${outcome}, ${status}`, () => {

@@ -9,7 +9,7 @@ import { it } from 'node:test';
 import type { PublicKeysPort } from '#node/partners/key-server/lookup/port.ts';
 import { runningKeyServer } from '#test/support/node/partners/key-server/running-key-server.ts';
 
-const NO_KEYS = { authorities: async () => null } as unknown as PublicKeysPort;
+const NO_KEYS = { listCas: async () => null } as unknown as PublicKeysPort;
 
 const request = 'req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=localhost -keyout - -out -';
 const pem = execFileSync('openssl', request.split(' '), { stdio: 'pipe' });

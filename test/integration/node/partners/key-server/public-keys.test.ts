@@ -145,7 +145,7 @@ describe('published keys', () => {
     const { ledger } = users.gateway.ports;
     const { fingerprints } = (await get(ALICE))?.openPgp ?? assert.fail();
     for (const published of [false, true]) {
-      const command = { type: 'ChoosePublication', published, at: nowMs } as const;
+      const command = { type: 'SetKeyPublication', published, at: nowMs } as const;
       await execute(ledger, mailDomainDecider, mailDomainStream('example.org'), command, now());
       await users.update();
       const found = [await get(ALICE), await users.keys.findByKeyId({ id: fingerprints[0] ?? '' })];
@@ -164,7 +164,7 @@ describe('published keys', () => {
     const { smime } = users.models.users.findEnrolled(BERT) ?? assert.fail();
     await revokeCertificate(users.gateway.ports, smime?.encryption.certificate ?? '', 'keyCompromise', now());
     const { ledger } = users.gateway.ports;
-    const leave = { type: 'RemovePerson', at: nowMs } as const;
+    const leave = { type: 'RemoveUser', at: nowMs } as const;
     await execute(ledger, userDecider, userStream(ALICE), leave, now());
     const { fingerprints = [] } = (await get(ALICE))?.openPgp ?? {};
     await users.update();

@@ -39,7 +39,7 @@ const backend: PortalBackend = {
   view: async () => ({ ...valid, language: 'en' }),
   changePassword: async () => ({ kind: 'registered' }),
   setLanguage: async () => {},
-  earlier: async () => [],
+  listReplies: async () => [],
   signOut: async () => ({ kind: 'ended' }),
   submit: async (submission) => {
     submissions.push(submission);
@@ -120,8 +120,8 @@ async function arrived(): Promise<{ text: string; files: [string, Buffer][] }> {
     ]);
     const parsed = parseMime(mail);
     if (parsed.kind !== 'continue') return assert.fail('no mail');
-    const [text, ...files] = parsed.mail.children.map((part) => Buffer.concat([...decodedBody(mail, part)]));
-    const names = listAttachments(parsed.mail).map(({ name }) => name ?? '');
+    const [text, ...files] = parsed.value.children.map((part) => Buffer.concat([...decodedBody(mail, part)]));
+    const names = listAttachments(parsed.value).map(({ name }) => name ?? '');
     assert.equal(files.length, names.length);
     assert.equal(submission.attachments, names.length);
     return { text: text!.toString(), files: files.map((bytes, i) => [names[i]!, bytes]) };

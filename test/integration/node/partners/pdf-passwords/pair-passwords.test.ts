@@ -182,7 +182,7 @@ describe('a login', () => {
     const password = await clear(pair, 1);
     assert.deepEqual(await attempt(pair, password.toUpperCase().replaceAll('-', ' ')), {
       kind: 'authenticated',
-      password: 1,
+      passwordVersion: 1,
     });
     assert.deepEqual(await attempt(pair, `${password}x`), { kind: 'wrong' });
     assert.deepEqual(await attempt(newPair(), password), { kind: 'wrong' });

@@ -32,7 +32,7 @@ const opening: LinkState = {
   sender: 'doctor@clinic.example',
   username: 'patient@mail.example (PDF)',
   isNumeric: true,
-  codes: [],
+  codeMethods: [],
   charactersMin: 12,
   chosenAtMs: null,
 };
@@ -54,7 +54,7 @@ const backend: PortalBackend = {
   view: async ({ session }) => (session === 'good' ? view : { kind: 'ended' }),
   changePassword: async () => ({ kind: 'registered' }),
   setLanguage: async () => {},
-  earlier: async () => [{ atMs: 1_770_000_000_000, attachments: 2, sizeBytes: 2_000_000 }],
+  listReplies: async () => [{ atMs: 1_770_000_000_000, attachments: 2, sizeBytes: 2_000_000 }],
   signOut: async () => ({ kind: 'ended' }),
   submit: async (submission) => {
     submissions.push(submission);
@@ -189,7 +189,7 @@ describe('the portal', () => {
     const file = await openSealedFile(path, async (box) => openWithPrivateKey(portal.privateKey, box));
     const parsed = parseMime(file.octets);
     assert.equal(parsed.kind, 'continue');
-    if (parsed.kind === 'continue') assert.equal(listAttachments(parsed.mail)[0]?.name, 'Foto.jpg');
+    if (parsed.kind === 'continue') assert.equal(listAttachments(parsed.value)[0]?.name, 'Foto.jpg');
     assert.equal(
       Buffer.from(file.octets.slice(0, file.octets.sizeBytes)).includes('Hier ist das Foto.'),
       true,

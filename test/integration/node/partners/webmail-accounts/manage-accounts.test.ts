@@ -11,7 +11,7 @@ import {
   webmailAccountDecider,
   webmailAccountStream,
 } from '#domain/partners/webmail/webmail-account.ts';
-import { openWithPassword } from '#node/formats/crypto/password-lock.ts';
+import { decryptWithPassword } from '#node/formats/crypto/password-lock.ts';
 import {
   closeAccount,
   listAccounts,
@@ -54,7 +54,7 @@ const now = async (address: string): Promise<WebmailAccount> =>
   foldStream(webmailAccountDecider, await gateway.ports.ledger.readStream(webmailAccountStream(address)));
 const opens = async (address: string, password: string): Promise<Buffer | null> => {
   const { lock } = await now(address);
-  return lock && openWithPassword(password, lock);
+  return lock && decryptWithPassword(password, lock);
 };
 
 describe('a webmail account', () => {

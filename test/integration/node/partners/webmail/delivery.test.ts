@@ -91,7 +91,10 @@ describe('a message for a mailbox', () => {
     assert.equal(await deliver(to, mail, mail.length), 'accepted 2.0.0');
     assert.equal(await sizeOf('m.large'), LARGE_BYTES);
     assert.equal(server.store.counts.items, 1);
-    assert.ok(to.offer.sizeBytesMax > LARGE_BYTES, 'a larger one than it takes is refused before it is sent');
+    assert.ok(
+      to.capabilities.sizeBytesMax > LARGE_BYTES,
+      'a larger one than it takes is refused before it is sent',
+    );
   });
 
   it('is not stored if the connection drops, and is stored when it is sent again', async () => {
@@ -119,8 +122,8 @@ describe('a message for a mailbox', () => {
       })(),
       { objectMode: false },
     );
-    const { end } = await (await link()).deliver(TO_MIA, damaged, mail.length);
-    assert.equal(end, 'unreadable');
+    const { termination } = await (await link()).deliver(TO_MIA, damaged, mail.length);
+    assert.equal(termination, 'unreadable');
     assert.equal(await sizeOf('m.1'), null);
   });
 

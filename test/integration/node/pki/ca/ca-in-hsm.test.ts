@@ -16,7 +16,7 @@ import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
 import { createHandleReconciler } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
-import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import { decryptEnvelopedData } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { findIssuingCa, latestCrl, readCa } from '#node/pki/ca/own-ca.ts';
@@ -109,7 +109,7 @@ describe('a CA in an HSM', () => {
       const words = ['cms', '-encrypt', '-binary', '-outform', 'DER', '-aes256', '-in', plain!, '-out'];
       const option = ['-keyopt', `rsa_padding_mode:${padding}`];
       execFileSync('openssl', [...words, encrypted!, '-recip', pem!, ...option]);
-      const report = await openEnvelope({
+      const report = await decryptEnvelopedData({
         cms: () => [readFileSync(encrypted!)],
         keys: [{ keyId, certificate }],
         port: gateway.ports.keys,

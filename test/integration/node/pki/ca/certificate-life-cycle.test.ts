@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
-import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import { decryptEnvelopedData } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
@@ -72,7 +72,7 @@ function encrypted(to: X509Certificate, text: string): Buffer {
 
 /** Decrypts with every key that the gateway may use for her mail. */
 async function read(cms: Buffer): Promise<string> {
-  const report = await openEnvelope({
+  const report = await decryptEnvelopedData({
     cms: () => [cms],
     keys: listDecryptionCertificates(models, alice).map(({ keyId, certificate }) => {
       return { keyId, certificate: readCertificate(certificate) };

@@ -105,7 +105,7 @@ describe('a certificate from EST', () => {
     assert.equal(smime?.signature.certificate, end.certificate);
     const { facts } = models.certificates.get(end.certificate)!;
     assert.equal(facts.keyId, smime?.signature.keyId);
-    const above = models.certificates.authorities().map((certificate) => certificate.facts.subject);
+    const above = models.certificates.listCas().map((certificate) => certificate.facts.subject);
     assert.deepEqual(above.map((name) => /CN=(\w+)/.exec(name)?.[1]).sort(), ['Issuing', 'Root']);
   });
 

@@ -20,9 +20,9 @@ import type { UserFacts } from '#domain/policy/facts.ts';
 import { type UserCommand, userDecider, userStream } from '#domain/users/user.ts';
 import { issuerAlerts } from '#node/admin/features/pki/authorities/issuer-alerts.ts';
 import { forecastOrders } from '#node/admin/features/pki/authorities/issuer-policy.ts';
-import type { Undated } from '#node/admin/server/api/service-deps.ts';
+import type { WithOptionalTime } from '#node/admin/server/api/service-deps.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { createCertificateWaits } from '#node/mail/protect/requests/await-certificate.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
@@ -103,7 +103,7 @@ const signing = (name: string) => ports.models.certificates.get(signingKey(name)
 async function run<C, E extends { type: string }, S>(
   decider: Decider<C, E, S, string>,
   stream: string,
-  command: NoInfer<Undated<C>>,
+  command: NoInfer<WithOptionalTime<C>>,
 ) {
   const result = await execute(ports.ledger, decider, stream, { ...command, at: ports.nowMs() } as C, now());
   assert.equal(result.kind, 'done');
@@ -111,7 +111,7 @@ async function run<C, E extends { type: string }, S>(
 }
 const connect = (change: Partial<ExternalIssuer> = {}) =>
   run(externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, { type: 'SetExternalIssuer', ...issuer, ...change });
-const change = (name: string, command: Undated<UserCommand>) =>
+const change = (name: string, command: WithOptionalTime<UserCommand>) =>
   run(userDecider, userStream(at(name)), command);
 const synchronise = (name: string, id = name) =>
   change(name, {
@@ -122,7 +122,7 @@ const synchronise = (name: string, id = name) =>
     link: { directory: 'ad', id },
   });
 const retire = (name: string, to: string | null = null) =>
-  change(name, { type: 'RetirePerson', directory: 'ad', now: to });
+  change(name, { type: 'RetireUser', directory: 'ad', now: to });
 
 /** As the first signed message does. */
 async function send(...names: string[]): Promise<void> {
@@ -332,7 +332,7 @@ describe('an EST connection without options', () => {
       type: 'ImportCertificate',
       origin: 'operator',
       keyKnownFor: [],
-      ...toCertificateFacts(leaf!, null),
+      ...toCertificateDetails(leaf!, null),
     });
     aheadMs = HOUR_MS;
     await connect();
@@ -350,7 +350,7 @@ describe('revocation at the CA', () => {
   });
 
   it('follows a removal, and is retried with an alert until the CA confirms it', async () => {
-    await change('ann', { type: 'RemovePerson' });
+    await change('ann', { type: 'RemoveUser' });
     server.intercept = () => ({ status: 503 });
     await round();
     assert.deepEqual([states(), await alerts()], [['ann issued'], ['ca-revocation-failed']]);
@@ -367,7 +367,7 @@ describe('revocation at the CA', () => {
     beforeEach(async () => {
       await synchronise('ben');
       await round();
-      for (const name of ['ann', 'ben']) await change(name, { type: 'RemovePerson' });
+      for (const name of ['ann', 'ben']) await change(name, { type: 'RemoveUser' });
     });
 
     it('is requested for each, even if the first awaits approval', async () => {
@@ -396,7 +396,7 @@ describe('revocation at the CA', () => {
   });
 
   it('is not confirmed until the CA shows the order as revoked', async () => {
-    await change('ann', { type: 'RemovePerson' });
+    await change('ann', { type: 'RemoveUser' });
     server.intercept = ({ method }) =>
       method === 'PUT' ? { status: 201, body: { status: 'submitted' } } : null;
     await round();
@@ -437,14 +437,14 @@ describe('revocation at the CA', () => {
     await retire('ann', at('anna'));
     await round(8 * DAY_MS);
     assert.deepEqual(states(), ['ann issued', 'anna issued']);
-    await change('anna', { type: 'RemovePerson' });
+    await change('anna', { type: 'RemoveUser' });
     await round();
     assert.deepEqual(states(), ['ann revoked', 'anna revoked']);
   });
 
   it('follows an erasure, which leaves no address behind', async () => {
     const { certificate } = signingKey('ann');
-    await change('ann', { type: 'RemovePerson' });
+    await change('ann', { type: 'RemoveUser' });
     await run(externalRequestDecider, externalRequestStream(at('ann')), { type: 'EraseExternalRequest' });
     await run(certificateDecider, certificateStream(certificate), { type: 'EraseCertificate' });
     assert.equal(ports.models.externalIssuing.listOrderedCertificates()[0]?.address, '@one.example.org');
@@ -456,7 +456,7 @@ describe('revocation at the CA', () => {
     server.needsApproval = true;
     await synchronise('ben');
     await round();
-    await change('ben', { type: 'RemovePerson' });
+    await change('ben', { type: 'RemoveUser' });
     server.needsApproval = false;
     server.issue(orders()[1]!);
     await round(HOUR_MS);
@@ -467,7 +467,7 @@ describe('revocation at the CA', () => {
   it('is left to the operator if the protocol has none, and is not due if it is switched off', async () => {
     const reasons = () => listDueRevocations(ports.models, ports.nowMs()).map(({ problem }) => problem);
     await connect({ protocol: 'est' });
-    await change('ann', { type: 'RemovePerson' });
+    await change('ann', { type: 'RemoveUser' });
     await round();
     assert.deepEqual(
       [reasons(), await alerts()],

@@ -65,9 +65,7 @@ describe('a CRL of twenty thousand certificates', () => {
     const restored = new ReadModels();
     for (const event of await gateway.events()) models.apply(event);
     restored.restore(structuredClone(models.save()));
-    const again = [...restored.authorities.authorities()].find(
-      ({ facts }) => facts.authorityId === 'people-1',
-    );
+    const again = [...restored.cas.listActive()].find(({ facts }) => facts.authorityId === 'people-1');
     assert.deepEqual(latestCrl(again!), list);
   });
 });

@@ -122,7 +122,7 @@ describe('post-quantum certificates', () => {
       certificates: [certificateOf(certificate).der],
       friendlyName: alice,
     }));
-    const p12 = await keys.exportPkcs12({ keys: exported, authorities: [], password: 'for the test' });
+    const p12 = await keys.exportPkcs12({ keys: exported, caCertificates: [], password: 'for the test' });
     const listing = await keys.listPkcs12({ p12, password: 'for the test' });
     assert.deepEqual(
       listing.keys.map(({ problem }) => problem),

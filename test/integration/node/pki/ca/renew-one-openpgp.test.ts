@@ -10,7 +10,7 @@ import { type KeyRecord, keyRecordDecider, keyStream } from '#domain/pki/keys/ke
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { userDecider, userStream } from '#domain/users/user.ts';
 import { fingerprintToKeyId, listFingerprints } from '#node/formats/crypto/openpgp/fingerprint.ts';
-import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
+import { decryptOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { getCompanyCertifier } from '#node/pki/ca/company-key.ts';
 import { provisionOpenPgpKey, renewOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
@@ -52,7 +52,7 @@ const recordOf = async (keyId: string): Promise<KeyRecord> =>
   foldStream(keyRecordDecider, await gateway.ports.ledger.readStream(keyStream(keyId)));
 
 async function opened(message: Uint8Array, ownKeys: readonly Own[]): Promise<string> {
-  const opening = await openOpenPgp({
+  const opening = await decryptOpenPgp({
     message,
     ownKeys,
     keys: gateway.ports.keys,

@@ -35,7 +35,7 @@ before(async () => {
   for (const name of ['reader', 'left']) await ca().enrol({ address: `${name}@example.org`, name }, meta());
   await ca().enrol({ address: 'new@example.org', name: '' }, meta({ atMs: AT + 600 * DAY }));
   const stream = userStream('left@example.org');
-  await execute(gateway.ports.ledger, userDecider, stream, { type: 'RemovePerson', at: AT }, meta());
+  await execute(gateway.ports.ledger, userDecider, stream, { type: 'RemoveUser', at: AT }, meta());
   await catchUp();
 });
 after(() => gateway?.stop());

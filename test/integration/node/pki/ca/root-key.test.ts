@@ -42,18 +42,18 @@ describe("the root's private key", () => {
     const { keyId } = await gateway.ports.keys.generate(aKey());
     const other = await gateway.ports.keys.exportPkcs12({
       keys: [{ keyId, certificates: [], friendlyName: 'another' }],
-      authorities: [],
+      caCertificates: [],
       password,
     });
     const refused = await ca().rootKey.remove({ p12: other, password }, meta());
-    assert.deepEqual(refused, { kind: 'refused', refusal: 'another-key' });
-    assert.equal((await root()).state.keyIsAway, undefined);
+    assert.deepEqual(refused, { kind: 'refused', refusal: 'key-mismatch' });
+    assert.equal((await root()).state.isKeyOffline, undefined);
   });
 
   it('is destroyed, after which the issuing CAs take over and its CRL lasts almost a year', async () => {
     assert.equal((await ca().rootKey.remove({ p12: saved, password }, meta())).kind, 'done');
     const { state, facts } = await root();
-    assert.equal(state.keyIsAway, true);
+    assert.equal(state.isKeyOffline, true);
     assert.equal(state.crl!.nextUpdate, AT + 360 * DAY);
     const signing = gateway.ports.keys.sign({
       keyId: facts.keyId,
@@ -71,7 +71,7 @@ describe("the root's private key", () => {
 
   it('is loaded for an hour, creates a CA and revokes one', async () => {
     await assert.rejects(ca().createIssuingCa('people', meta()), { code: 'no-such-key' });
-    const lent = await ca().rootKey.lend({ p12: saved, password }, meta());
+    const lent = await ca().rootKey.loadTemporarily({ p12: saved, password }, meta());
     assert.deepEqual(lent, { kind: 'done', value: AT + 3_600_000 });
     assert.deepEqual(await ca().createIssuingCa('people', meta()), ['people-2']);
     const old = (await readCa(gateway.ports, 'people-1'))!;

@@ -77,7 +77,7 @@ describe('scepserver', () => {
     return {
       address,
       keyId: stored.keyId,
-      request: fromBase64Url(stored.request),
+      csr: fromBase64Url(stored.request),
       resume: '',
       stored: stored.request,
     };

@@ -58,7 +58,7 @@ const fetch = {
     assert.equal(redirects, 'none');
     return { kind: 'ok', status: outside.status, headers: {}, bytes: Buffer.from(outside.document) };
   },
-  dnsRecords: async () => ({ kind: 'ok', records: (outside.txt ?? []).map((text) => [text]) }),
+  resolveRecords: async () => ({ kind: 'ok', records: (outside.txt ?? []).map((text) => [text]) }),
 } satisfies Partial<FetchPort> as unknown as FetchPort;
 
 before(async () => {
@@ -88,7 +88,7 @@ const update = (): Promise<void> => createPublicationUpdater(clinic.parts, async
 async function lookUp(address = BOB): Promise<string> {
   const sources = search.listDueSources(address, ['smime', 'openpgp']);
   const results = await Promise.all(sources.map((source) => search.query(source, address, 30_000)));
-  return results.map((result) => (result.kind === 'answered' ? '' : result.reason)).join('');
+  return results.map((result) => (result.kind === 'success' ? '' : result.reason)).join('');
 }
 
 /** A message after the cache has expired, while the web server has this document. */
@@ -162,7 +162,7 @@ describe('domain key discovery', () => {
     t.after(() => bob.remove());
     const { raw: certificate } = new X509Certificate(bob.certificate);
     const key = { technology: 'smime', fingerprint: sha256Hex(certificate), certificate } as const;
-    const offer = { address: BOB, key, signingDomain: domain, mail: { spoolId: 'a', messageId: null } };
+    const offer = { address: BOB, key, signingDomain: domain, messageRef: { spoolId: 'a', messageId: null } };
     assert.equal(await createFirstUseHandler({ ...sender.parts, node: 'sender' })(offer), 'has-key');
   });
 
@@ -226,12 +226,12 @@ describe('domain key discovery', () => {
     const stale = await publication();
     advance((stale.keys[0]?.expiresAtMs ?? 0) - clinic.parts.nowMs() - 20 * DAY_MS);
     const { parts } = clinic;
-    const authority = { ...parts.authority, enrol: () => Promise.reject(new Error('the CA is down')) };
+    const ca = { ...parts.ca, enrol: () => Promise.reject(new Error('the CA is down')) };
     clinic.advance(21 * DAY_MS);
-    const withoutCa = discoveryService({ ...parts, authority, fetch });
+    const withoutCa = discoveryService({ ...parts, ca, fetch });
     await assert.rejects(withoutCa.publish({ domain, newSigningKey: false }, clinic.by('cli')), /CA is down/);
     clinic.advance(-21 * DAY_MS);
-    await renewUserCertificates(parts, parts.authority, parts.models, clinic.by('cli'), (_, reason) =>
+    await renewUserCertificates(parts, parts.ca, parts.models, clinic.by('cli'), (_, reason) =>
       assert.fail(reason),
     );
     await awaitReadModels(parts);

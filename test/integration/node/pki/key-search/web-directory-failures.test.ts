@@ -65,7 +65,7 @@ async function resultAt(site: Site): Promise<string> {
     address: 'joe@example.org',
     timeoutMs: 20_000,
   });
-  if (answer.kind !== 'answered') return 'failure';
+  if (answer.kind !== 'success') return 'failure';
   return answer.found.openPgp.length > 0 ? 'key' : 'no key';
 }
 

@@ -83,20 +83,20 @@ describe('a gateway that has joined', () => {
 
 describe('a cluster CA', () => {
   it('signs with a key of its series, the same after a restart', async () => {
-    const authority = { authority: 'peer', series: 1 } as const;
-    const spki = await first.keys.nodeAuthorityKey(authority);
+    const authority = { authority: 'peer', keyVersion: 1 } as const;
+    const spki = await first.keys.getNodeCaPublicKey(authority);
     const publicKey = createPublicKey({ key: Buffer.from(spki), format: 'der', type: 'spki' });
     await first.restart();
     assert.ok(
-      verify('sha256', tbs, publicKey, await first.keys.signAsNodeAuthority({ ...authority, scheme, tbs })),
+      verify('sha256', tbs, publicKey, await first.keys.signWithNodeCa({ ...authority, scheme, tbs })),
     );
-    const other = await first.keys.nodeAuthorityKey({ authority: 'peer', series: 2 });
+    const other = await first.keys.getNodeCaPublicKey({ authority: 'peer', keyVersion: 2 });
     assert.notDeepEqual(other, spki);
   });
 
   it('can only be requested by name', async () => {
-    const request = { authority: 'mail', series: 1 } as never;
-    await assert.rejects(first.keys.nodeAuthorityKey(request), { code: 'malformed' });
+    const request = { authority: 'mail', keyVersion: 1 } as never;
+    await assert.rejects(first.keys.getNodeCaPublicKey(request), { code: 'malformed' });
   });
 });
 
@@ -113,21 +113,23 @@ describe('a replaced cluster key', () => {
       eventRef: keyEventRef('k1'),
     });
     recordKey(own, keyEventRef('k1'), made.secret);
-    await keys.nodeAuthorityKey({ authority: 'peer', series: 1 });
+    await keys.getNodeCaPublicKey({ authority: 'peer', keyVersion: 1 });
     await keys.sealToken({ purpose: 'pdf-reply', data: tbs });
-    await keys.signMessengerOrder({ data: tbs });
+    await keys.signMessengerRequest({ data: tbs });
     const protect = createPdfKeysClient(running.layout);
     await protect.webmailNameKey({});
     protect.close();
     const before = new Map(own.values);
     const holders = [await holderOf(running)];
-    const { wrapped } = await keys.replaceClusterKey({ replacement: 'r1', series: 1, holders });
+    const { wrapped } = await keys.rotateClusterKey({ replacement: 'r1', keyVersion: 1, holders });
     assert.ok(wrapped >= 4, String(wrapped));
     assert.ok(before.size >= 9);
     for (const [name, value] of before) assert.notDeepEqual(own.values.get(name), value, name);
     await running.restart();
     assert.equal((await keys.sign({ keyId: 'k1', scheme: ed25519, tbs })).length, 64);
-    assert.deepEqual(await keys.replaceClusterKey({ replacement: 'r1', series: 1, holders }), { wrapped: 0 });
+    assert.deepEqual(await keys.rotateClusterKey({ replacement: 'r1', keyVersion: 1, holders }), {
+      wrapped: 0,
+    });
     // The key that was handed out before the replacement decrypts none of the current values.
     own.values.set('cluster-key/gateway-1', before.get('cluster-key/gateway-1')!);
     await assert.rejects(running.restart(), { code: 'unavailable' });
@@ -143,8 +145,8 @@ describe('a replaced cluster key', () => {
     const knownKey = publicKey();
     const knownMac = await keys.mac({ purpose: 'status-header', data: tbs });
     const before = sealToPublicKey(knownKey, Buffer.from('accepted before'));
-    await keys.replaceClusterKey({ replacement: 'r1', series: 1, holders: [await holderOf(running)] });
-    await keys.refreshSecrets({ series: 1 });
+    await keys.rotateClusterKey({ replacement: 'r1', keyVersion: 1, holders: [await holderOf(running)] });
+    await keys.refreshSecrets({ keyVersion: 1 });
     assert.notDeepEqual(publicKey(), knownKey);
     assert.notDeepEqual(await keys.mac({ purpose: 'status-header', data: tbs }), knownMac);
     const after = sealToPublicKey(publicKey(), Buffer.from('accepted after'));
@@ -154,7 +156,7 @@ describe('a replaced cluster key', () => {
       assert.equal(await opened(after), 'accepted after', round);
       await running.restart();
     }
-    await keys.replaceClusterKey({ replacement: 'r2', series: 2, holders: [await holderOf(running)] });
+    await keys.rotateClusterKey({ replacement: 'r2', keyVersion: 2, holders: [await holderOf(running)] });
     const newest = own.values.get('spool-key/2');
     assert.ok(newest, 'begun, and not told here yet');
     assert.equal(await opened(after), 'accepted after');
@@ -166,7 +168,7 @@ describe('a replaced cluster key', () => {
     const running = await runningKeys(own);
     const holder = await holderOf(running);
     const holders = [holder, { ...holder, node: SECOND }];
-    const replace = () => running.keys.replaceClusterKey({ replacement: 'r', series: 1, holders });
+    const replace = () => running.keys.rotateClusterKey({ replacement: 'r', keyVersion: 1, holders });
     const { put } = own.vault;
     own.vault.put = async (name, ...given) => {
       if (name === `cluster-key/${SECOND}`) throw Object.assign(new Error('cut off'), { code: 'no-quorum' });
@@ -220,12 +222,12 @@ describe('a replaced cluster key', () => {
         breaks();
         return replace(...given);
       };
-      await keys.replaceClusterKey({ replacement: 'r', series: 1, holders }).catch(() => {});
+      await keys.rotateClusterKey({ replacement: 'r', keyVersion: 1, holders }).catch(() => {});
       own.vault.put = put;
       own.vault.replace = replace;
       own.values.delete('data-key/person/b@x');
       await running.restart();
-      await keys.replaceClusterKey({ replacement: 'r', series: 1, holders });
+      await keys.rotateClusterKey({ replacement: 'r', keyVersion: 1, holders });
       assert.equal(own.values.has('data-key/person/b@x'), false);
       assert.equal(
         (await keys.sign({ keyId: 'key-of-a-x', scheme: ed25519, tbs })).length,

@@ -83,7 +83,7 @@ describe('a key in an HSM', () => {
 
   it('is never exported, and makes no weak signature', async () => {
     const keys = [{ keyId: 'resident', certificates: [], friendlyName: 'alice' }];
-    await assert.rejects(here.keys.exportPkcs12({ keys, authorities: [], password: 'a' }), {
+    await assert.rejects(here.keys.exportPkcs12({ keys, caCertificates: [], password: 'a' }), {
       code: 'key-stays',
     });
     const scheme = { scheme: 'rsa-pkcs1', hash: 'sha1' } as const;
@@ -172,7 +172,7 @@ describe('a cluster gateway that cannot reach the key', () => {
       calls: {
         forwardHsmOperation: (asked: ForwardRequest) => requestHsmOperation(client, ['gateway-1'], asked),
       },
-      onFault: assert.fail,
+      onError: assert.fail,
     });
     ends.push(
       () => others.close(),

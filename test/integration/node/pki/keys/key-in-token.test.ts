@@ -392,7 +392,7 @@ describe('gateways with a token each', () => {
     const box = ledger.values.get('cluster-key/gateway-1');
     const before = await hsm.sealingKeys({});
     for (let attempt = 0; attempt < 3; attempt++)
-      await assert.rejects(keys.replaceClusterKey({ replacement: 'r', series: 1, holders }), /trusted/);
+      await assert.rejects(keys.rotateClusterKey({ replacement: 'r', keyVersion: 1, holders }), /trusted/);
     assert.deepEqual(ledger.values.get('cluster-key/gateway-1'), box);
     assert.equal((await hsm.sealingKeys({})).length, before.length + 1);
   });

@@ -4,7 +4,7 @@ import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import type { HsmKeysDeps } from '#node/pki/keys/process/hsm-keys.ts';
 import { generatePkcs8Key } from '#node/pki/keys/process/pkcs8-keys.ts';
-import { sharedSecretWith, signWith } from '#node/pki/keys/process/private-operations.ts';
+import { computeSharedSecret, signWith } from '#node/pki/keys/process/private-operations.ts';
 
 export type Module = NonNullable<HsmKeysDeps['hsm']> & { isDelayed: boolean; operations: number };
 
@@ -46,7 +46,7 @@ export function moduleInMemory(serial: string): Module {
     sign: async ({ uri, scheme, tbs }) => signWith(keyAt(uri), scheme, tbs),
     unwrapRsa: async ({ uri, transport, ciphertext, lengthBytes }) =>
       unwrapRsa(keyAt(uri).key, transport, ciphertext, lengthBytes),
-    deriveSharedSecret: async ({ uri, peerPublicKey }) => sharedSecretWith(keyAt(uri), peerPublicKey),
+    deriveSharedSecret: async ({ uri, peerPublicKey }) => computeSharedSecret(keyAt(uri), peerPublicKey),
   };
   return module;
 }

@@ -23,9 +23,9 @@ after(() => gnupg?.remove());
 
 /** `lock` turns the padded number into the data that follows the public part. */
 function padded(lock: (secret: Buffer) => Buffer): Buffer {
-  const pieces = [...scanPackets(exported)].map(({ tag, start, body, end }) => {
+  const pieces = [...scanPackets(exported)].map(({ tag, start, bodyStart, end }) => {
     if (tag !== TAG.secretKey && tag !== TAG.secretSubkey) return exported.subarray(start, end);
-    const content = exported.subarray(body, end);
+    const content = exported.subarray(bodyStart, end);
     let at = 7 + content[6]!;
     at += 2 + Math.ceil(content.readUInt16BE(at) / 8);
     if (content[5] === ALGORITHM_ECDH) at += 1 + content[at]!;

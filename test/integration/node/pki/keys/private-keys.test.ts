@@ -177,7 +177,7 @@ describe('the keys process', () => {
       });
       const { certificates } = made;
       const keys = [{ keyId: 'from-p12', certificates, friendlyName: 'Alice' }];
-      const file = await gateway.keys.exportPkcs12({ keys, authorities: [], password: 'three' });
+      const file = await gateway.keys.exportPkcs12({ keys, caCertificates: [], password: 'three' });
       writeFileSync(at('out.p12'), file);
       const pem = openssl('pkcs12', '-in', at('out.p12'), '-passin', 'pass:three', '-nodes').toString();
       const key = createPublicKey(createPrivateKey(pem)).export({ format: 'der', type: 'spki' });

@@ -12,7 +12,7 @@ import {
   certificateStream,
 } from '#domain/pki/certificates/certificate.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { createCertificateId, isSameId } from '#node/formats/crypto/x509/ocsp-request.ts';
 import { readOcspResponse } from '#node/formats/crypto/x509/ocsp-response.ts';
@@ -124,7 +124,7 @@ describe('a response about an external certificate', () => {
     const [good, revoked] = certificates as [X509Certificate, X509Certificate];
     stop = await opensslResponder({ port, ca: partners, signer: partners, good: [good], revoked: [revoked] });
     for (const certificate of [partners.certificate, ...certificates.slice(0, 2)]) {
-      const facts = toCertificateFacts(certificate, null);
+      const facts = toCertificateDetails(certificate, null);
       const command = {
         type: 'ImportCertificate',
         ...facts,
@@ -151,7 +151,7 @@ describe('a response about an external certificate', () => {
   it('is given only to the internal network', async () => {
     const client = createIpcClient(stage.layout.ocspSocket);
     const request = await questionAbout(certificates[0]!, partners.certificate);
-    const { response } = await client.call<{ response: Uint8Array }>('answer', { request });
+    const { response } = await client.call<{ response: Uint8Array }>('respond', { request });
     client.close();
     assert.equal(readOcspResponse(response), 'unauthorized');
   });
@@ -189,7 +189,7 @@ describe('the socket for public requests', () => {
     const client = createIpcClient(stage.layout.ocspSocket);
     try {
       const request = await questionAbout(alice, issuing);
-      const { response } = await client.call<{ response: Uint8Array }>('answer', { request });
+      const { response } = await client.call<{ response: Uint8Array }>('respond', { request });
       const read = readOcspResponse(response);
       assert.ok(typeof read !== 'string');
       assert.ok(isSameId(read.responses[0]!.id, createCertificateId(alice, issuing)));

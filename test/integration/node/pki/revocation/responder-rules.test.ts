@@ -17,7 +17,7 @@ import {
   writeOcspRequest,
 } from '#node/formats/crypto/x509/ocsp-request.ts';
 import type { OcspCertStatus } from '#node/formats/crypto/x509/ocsp-response.ts';
-import { writeOcspRefusal, writeOcspResponse } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
+import { writeOcspErrorResponse, writeOcspResponse } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
 import { checkCertificateStatus } from '#node/pki/revocation/certificate-status.ts';
 import { createOcspClient } from '#node/pki/revocation/ocsp-client.ts';
 import {
@@ -83,8 +83,8 @@ const ANSWERS: readonly Row[] = [
     answer({ status: { kind: 'revoked', atMs: nowMs - DAY, reason: 'superseded' } }),
   ],
   ['§2.2 unknown', 'unknown', answer({ status: { kind: 'unknown' } })],
-  ['§2.3 try later', 'unknown', () => writeOcspRefusal('try-later')],
-  ['§2.3 unauthorized', 'unknown', () => writeOcspRefusal('unauthorized')],
+  ['§2.3 try later', 'unknown', () => writeOcspErrorResponse('try-later')],
+  ['§2.3 unauthorized', 'unknown', () => writeOcspErrorResponse('unauthorized')],
   [
     '§3.2 about another certificate',
     'unknown',
@@ -185,13 +185,13 @@ it('a response counts while its responder is not revoked', async () => {
 it('a responder that rejects nonces is asked once more without one', async () => {
   for (const refusal of ['unauthorized', 'malformed-request'] as const) {
     assert.equal(
-      await ours((request) => (request.nonce ? writeOcspRefusal(refusal) : answer()(request))),
+      await ours((request) => (request.nonce ? writeOcspErrorResponse(refusal) : answer()(request))),
       'good',
     );
     let requests = 0;
     const always = (): Uint8Array => {
       requests += 1;
-      return writeOcspRefusal(refusal);
+      return writeOcspErrorResponse(refusal);
     };
     assert.deepEqual([await ours(always), requests], ['unknown', 2]);
   }

@@ -13,7 +13,7 @@ import { settingsSchema } from '#node/platform/config/settings.ts';
 import { start as startFetch } from '#node/platform/fetch/start.ts';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { feedModels } from '#node/storage/ledger/models-feed.ts';
+import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { freePort } from '#test/support/free-port.ts';
 import { SETTINGS, meta as testMeta } from '#test/support/node/pki/ca/scratch-gateway.ts';
@@ -56,7 +56,7 @@ export async function validateStage(): Promise<ValidateStage> {
   } as const;
   await execute(ledger, mailDomainDecider, mailDomainStream('example.org'), add, meta());
   const models = new ReadModels();
-  const feed = await feedModels(ledger, models);
+  const feed = await subscribeReadModels(ledger, models);
   const ports = { ledger, keys };
   const options = { ports, models, node: 'gateway-1', log, nowMs: () => Date.now() };
   const stopResponder = startResponderCertificates({ ...options, folder: layout.ocspResponder });
@@ -85,7 +85,7 @@ export async function validateStage(): Promise<ValidateStage> {
       return readCertificate(fromBase64Url(known?.facts.der ?? ''));
     },
     findIssuer(certificate) {
-      const own = [...models.authorities.authorities()];
+      const own = [...models.cas.listActive()];
       const issuer = own
         .map(({ facts }) => readCertificate(fromBase64Url(facts.der)))
         .find((candidate) => certificate.isSignedBy(candidate));

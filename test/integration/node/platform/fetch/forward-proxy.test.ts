@@ -95,8 +95,8 @@ after(async () => {
 function through(change: Partial<ProxySettings> = {}, known: Record<string, string[]> = {}): HttpSettings {
   const find = async (name: string): Promise<string[]> =>
     known[name] ?? Promise.reject(Object.assign(new Error(name), { code: 'ENOTFOUND' }));
-  const names = { resolveAddresses: find, resolveNameServers: find };
-  return { proxy: { ...proxy.proxy, except: [], ...change }, tlsCaFile: tls.caFile, names };
+  const nameResolver = { resolveAddresses: find, resolveNameServers: find };
+  return { proxy: { ...proxy.proxy, except: [], ...change }, tlsCaFile: tls.caFile, nameResolver };
 }
 
 const get = (url: string, settings = through()): Promise<FetchResult> =>

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, describe, it } from 'node:test';
-import { mayConnect, parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { isAllowedAddress, parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedGet } from '#node/platform/fetch/guarded-request.ts';
 
 const servers: Server[] = [];
@@ -40,10 +40,10 @@ describe('untrusted addresses', () => {
       '64:ff9b::a00:1',
     ];
     for (const address of [...inside, ...insideV6, 'localhost'])
-      assert.equal(mayConnect(address, null), false, address);
-    assert.ok(mayConnect('192.0.66.1', null));
-    assert.ok(mayConnect('2606:4700::1111', null));
-    assert.ok(mayConnect('10.1.2.3', parseAllowedRanges(['10.1.0.0/16'])));
+      assert.equal(isAllowedAddress(address, null), false, address);
+    assert.ok(isAllowedAddress('192.0.66.1', null));
+    assert.ok(isAllowedAddress('2606:4700::1111', null));
+    assert.ok(isAllowedAddress('10.1.2.3', parseAllowedRanges(['10.1.0.0/16'])));
   });
 
   it('are rejected by name and by IP address, without a connection', async () => {

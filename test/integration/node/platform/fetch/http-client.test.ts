@@ -76,7 +76,7 @@ describe('redirects', () => {
       { server: url, authority: null },
       { fetch, address: 'bob@partner.test', timeoutMs: 60_000 },
     );
-    assert.equal(answer.kind === 'answered' && String(answer.found.openPgp), key);
+    assert.equal(answer.kind === 'success' && String(answer.found.openPgp), key);
   });
 
   it('303 continues with a GET', async () => {

@@ -17,7 +17,7 @@ import { sendHttp } from '#node/platform/fetch/http-client.ts';
 import { publicCas } from '#node/platform/fetch/public-cas.ts';
 import { buildTlsOptions } from '#node/platform/fetch/trust-options.ts';
 import type { TlsRoot } from '#node/platform/levels/tls-roots.ts';
-import { openSyslog } from '#node/platform/syslog/syslog-link.ts';
+import { openSyslog } from '#node/platform/syslog/syslog-connection.ts';
 import { type TlsCa, tlsCa } from '#test/support/node/mail/receive/tls-ca.ts';
 import { publishTlsRoots, toTlsRoot } from '#test/support/node/pki/tls-roots.ts';
 

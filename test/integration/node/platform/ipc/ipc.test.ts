@@ -35,7 +35,7 @@ before(async () => {
         for (let n = 1; n <= params.to; n++) await push(n);
       },
     },
-    onFault: (error) => faults.push((error as Error).message),
+    onError: (error) => faults.push((error as Error).message),
   });
 });
 after(async () => {
@@ -101,7 +101,7 @@ describe('processes of one gateway', () => {
   });
 
   it('take over a stale socket, but never one that is in use', async () => {
-    const service = { calls: { who: () => 'second' }, onFault: () => {} };
+    const service = { calls: { who: () => 'second' }, onError: () => {} };
     await assert.rejects(startIpcServer(path, service), SocketInUseError);
     const client = createIpcClient(path);
     assert.equal(await client.call('echo', 1), 1);
@@ -120,7 +120,7 @@ describe('processes of one gateway', () => {
 
   it("recreate their socket if it is lost, and leave another process's socket alone", async () => {
     const lost = join(folder, 'lost.sock');
-    const service = { calls: { who: () => 'first' }, onFault: () => {} };
+    const service = { calls: { who: () => 'first' }, onError: () => {} };
     const first = await startIpcServer(lost, service);
     const under = createIpcClient(lost);
     assert.equal(await under.call('who', {}), 'first');

@@ -13,7 +13,8 @@ after(() => rmSync(folder, { recursive: true }));
 const runsv = join(folder, 'runsv');
 symlinkSync('/bin/sh', runsv);
 
-const LOOK = "import('#node/platform/runtime/started-by.ts').then(({ isUnit }) => console.error(isUnit()))";
+const LOOK =
+  "import('#node/platform/runtime/started-by.ts').then(({ isStartedAsService }) => console.error(isStartedAsService()))";
 const ASK = '"$NODE" -e "$LOOK"';
 
 function answerOf(script: string): string {

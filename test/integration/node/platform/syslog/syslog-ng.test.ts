@@ -10,7 +10,7 @@ import { settingsSchema } from '#node/platform/config/settings.ts';
 import { parseSyslogAddress } from '#node/platform/config/syslog-address.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { openSyslog } from '#node/platform/syslog/syslog-link.ts';
+import { openSyslog } from '#node/platform/syslog/syslog-connection.ts';
 import { freePort } from '#test/support/free-port.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { tlsServerFiles } from '#test/support/tls-server-files.ts';

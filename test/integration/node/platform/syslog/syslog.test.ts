@@ -7,7 +7,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { after, before, it } from 'node:test';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { parseSyslogAddress } from '#node/platform/config/syslog-address.ts';
-import { openSyslog, type SyslogMessage } from '#node/platform/syslog/syslog-link.ts';
+import { openSyslog, type SyslogMessage } from '#node/platform/syslog/syslog-connection.ts';
 import { createSyslogSender } from '#node/platform/syslog/syslog-sender.ts';
 import { freePort } from '#test/support/free-port.ts';
 import { type Rsyslog, rsyslog } from '#test/support/gateway/rsyslog.ts';
@@ -89,7 +89,7 @@ it('prefixes the priority only for the journal, also in a confined process', () 
   const path = `${server.caFile}.stderr`;
   const fd = openSync(path, 'w');
   const { dev, ino } = fstatSync(fd);
-  const script = "(await import('#node/platform/runtime/log.ts')).processLog('x').error('broken')";
+  const script = "(await import('#node/platform/runtime/log.ts')).createProcessLog('x').error('broken')";
   const words = ['--no-warnings', '--permission', '--allow-fs-read=*', '--input-type=module', '-e', script];
   for (const JOURNAL_STREAM of [`${dev}:${ino}`, '1:1'])
     spawnSync(process.execPath, words, { stdio: ['ignore', 'ignore', fd], env: { JOURNAL_STREAM } });

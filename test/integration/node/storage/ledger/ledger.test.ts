@@ -51,7 +51,7 @@ describe('the ledger over its socket', () => {
     const old = await startIpcServer(join(root, 'earlier.sock'), {
       calls: { read: () => events },
       streams: { readStream: (_, push) => push(pieces[0]) },
-      onFault: assert.fail,
+      onError: assert.fail,
     });
     const client = createLedgerClient(old.socketPath, 1000);
     try {

@@ -9,7 +9,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
-import { feedModels } from '#node/storage/ledger/models-feed.ts';
+import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';
 import { READ_MODELS_FORMAT, ReadModels } from '#projections/read-models.ts';
 import { type RunningLedger, runningLedger } from '#test/support/node/storage/ledger/running-ledger.ts';
 import { certificateImported, recorded } from '#test/support/projections/history.ts';
@@ -41,7 +41,7 @@ async function startedFrom(): Promise<{ from: bigint; models: ReadModels }> {
       return ledger.subscribe(at, on);
     },
   };
-  const feed = await feedModels(watched, models);
+  const feed = await subscribeReadModels(watched, models);
   await feed.stop();
   return { from, models };
 }
@@ -51,7 +51,7 @@ const NAME = `read-models-${READ_MODELS_FORMAT}`;
 describe('the feed of the read models', () => {
   it('saves a snapshot on stop, and the next start replays only later events', async () => {
     await record('a', 'b');
-    const feed = await feedModels(ledger, new ReadModels(), { savesSnapshots: true });
+    const feed = await subscribeReadModels(ledger, new ReadModels(), { saveSnapshots: true });
     await feed.stop();
     await record('c');
     const { from, models } = await startedFrom();
@@ -63,11 +63,14 @@ describe('the feed of the read models', () => {
   });
 
   it('saves a snapshot after a set number of events while it runs', async () => {
-    const feed = await feedModels(ledger, new ReadModels(), { savesSnapshots: true, saveEveryEvents: 2n });
+    const feed = await subscribeReadModels(ledger, new ReadModels(), {
+      saveSnapshots: true,
+      saveEveryEvents: 2n,
+    });
     await record('d', 'e');
     const { position } = await ledger.head();
     await feed.waitForPosition(position);
-    while ((await ledger.snapshots.load(NAME))?.at.position !== position) {
+    while ((await ledger.snapshots.load(NAME))?.head.position !== position) {
       await new Promise((resolve) => setImmediate(resolve));
     }
     await feed.stop();

@@ -12,7 +12,7 @@ import { formatEventLine } from '#node/admin/audit/export-format.ts';
 import { exportChunks, exportLog } from '#node/admin/audit/export-log.ts';
 import { verifyExport } from '#node/admin/audit/verify-export.ts';
 import type { LedgerClient } from '#node/storage/ledger/client.ts';
-import { feedModels } from '#node/storage/ledger/models-feed.ts';
+import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';
 import { openTextFile } from '#node/storage/ledger/text-file.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
@@ -80,7 +80,7 @@ describe('redaction through the ledger', () => {
   it('rebuilds the read models, and removes the old snapshot and texts', async () => {
     const start = async () => {
       const models = new ReadModels(openTextFile(running.layout.modelTexts, { isPersistent: true }));
-      return { models, feed: await feedModels(ledger, models, { savesSnapshots: true }) };
+      return { models, feed: await subscribeReadModels(ledger, models, { saveSnapshots: true }) };
     };
     await (await start()).feed.stop();
     assert.ok((await filesContaining(running.layout.root, 'quixberg')).includes(running.layout.modelTexts));

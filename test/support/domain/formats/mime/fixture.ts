@@ -15,7 +15,7 @@ export function fixture(name: string): Buffer {
 export function parsed(octets: Octets | Uint8Array): MimeEntity {
   const result = parseMime('chunks' in octets ? octets : toOctets(octets));
   assert.equal(result.kind, 'continue');
-  return result.kind === 'continue' ? result.mail : assert.fail();
+  return result.kind === 'continue' ? result.value : assert.fail();
 }
 
 /** Converts every LF to CRLF, so that messages can be written as template literals. */

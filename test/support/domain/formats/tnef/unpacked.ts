@@ -41,7 +41,7 @@ export function outlookMail(file: Buffer, text: string | null): Buffer {
 function parseRoot(octets: Octets): MimeEntity {
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
-  return parsed.mail;
+  return parsed.value;
 }
 
 export interface UnpackedSummary {

@@ -7,7 +7,9 @@ export const procedureNames = (matches: (procedure: Procedure) => unknown): stri
   ADMIN_PROCEDURES.filter(matches).map(({ name }) => name);
 
 /** The procedures that support viewing the past. */
-export const PAST_PROCEDURES: ReadonlySet<string> = new Set(procedureNames(({ past }) => past === true));
+export const PAST_PROCEDURES: ReadonlySet<string> = new Set(
+  procedureNames(({ supportsPastView }) => supportsPastView === true),
+);
 
 export const mayCall = (name: string, roles: readonly Role[], organisation: string | null = null): boolean =>
   ACCESS_RULES.allowedProcedures({ roles, organisation }).has(name);

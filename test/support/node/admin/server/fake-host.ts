@@ -36,7 +36,7 @@ function fakeSystem(nowMs: number, done: Done): AdminServices['system'] {
       { name: 'gateway-1', isThis: true, state },
       { name: 'gateway-2', isThis: false, state: null },
     ],
-    async act(gateway, request, by) {
+    async runAction(gateway, request, by) {
       const { actor, reason, atMs } = by;
       if (request.act === 'run-level')
         state = { ...state, runLevel: { level: request.level, sinceMs: atMs, actor, reason } };

@@ -1,7 +1,7 @@
 /** Stands in for the `fetch` process, so that nothing leaves this machine. A test replaces the calls that it needs answered. */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
-import { changeDirectory, searchDirectory } from '#node/platform/fetch/directory.ts';
+import { modifyDirectory, searchDirectory } from '#node/platform/fetch/directory.ts';
 import { guardedExchange, guardedGet, guardedPost } from '#node/platform/fetch/guarded-request.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
@@ -18,16 +18,16 @@ export const localNetwork = (): FetchPort => ({
   post: async (request) => (isLocal(request.url) ? guardedPost(request, ALLOWED) : REFUSED),
   exchange: async (request) => (isLocal(request.url) ? guardedExchange(request, ALLOWED) : REFUSED),
   searchDirectory: async (request) => (isLocal(request.server) ? searchDirectory(request, ALLOWED) : REFUSED),
-  changeDirectory: async (request) => (isLocal(request.server) ? changeDirectory(request, ALLOWED) : REFUSED),
+  modifyDirectory: async (request) => (isLocal(request.server) ? modifyDirectory(request, ALLOWED) : REFUSED),
   lookUpDns: async () => ({ kind: 'ok', validated: true, records: [] }),
-  dnsRecords: async () => ({ kind: 'none', code: 'ENOTFOUND' }),
-  secureRecords: async ({ name }) => ({ kind: 'ok', records: [], isSecure: false, owner: name }),
+  resolveRecords: async () => ({ kind: 'none', code: 'ENOTFOUND' }),
+  resolveSecureRecords: async ({ name }) => ({ kind: 'ok', records: [], isSecure: false, owner: name }),
 });
 
 export const serveNetwork = (layout: Layout, network: FetchPort) =>
   startIpcServer<FetchPort>(layout.fetchSocket, {
     calls: network,
-    onFault(error) {
+    onError(error) {
       throw error;
     },
   });

@@ -25,7 +25,7 @@ export function serveSupervisor({ settings, layout }: ProcessContext) {
   }
   return startIpcServer<SupervisorPort>(layout.supervisorSocket, {
     calls: { restart: report, reload, last: () => null },
-    onFault(error) {
+    onError(error) {
       throw error;
     },
   });

@@ -15,7 +15,7 @@ import type { HsmKeysDeps } from '#node/pki/keys/process/hsm-keys.ts';
 import { runKeys } from '#node/pki/keys/process/run-keys.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import { feedModels } from '#node/storage/ledger/models-feed.ts';
+import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { SETTINGS } from '#test/support/node/pki/ca/scratch-gateway.ts';
 import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
@@ -42,12 +42,12 @@ export async function realParts(hsm: HsmKeysDeps['hsm'] = null): Promise<RealPar
   const keysProcess = await runKeys(layout, ledger, log, undefined, hsm);
   const keys = createKeysClient(layout);
   const models = new ReadModels();
-  const feed = await feedModels(ledger, models);
+  const feed = await subscribeReadModels(ledger, models);
   let aheadMs = 0;
   const nowMs = (): number => Date.now() + aheadMs;
   const settings = settingsSchema.parse({ data: layout.root });
   const validator = createCertificateValidator(models, localValidation(nowMs), nowMs);
-  const authority = createCertificateAuthority({ ledger, keys }, SETTINGS);
+  const ca = createCertificateAuthority({ ledger, keys }, SETTINGS);
   const parts = {
     settings,
     layout,
@@ -57,7 +57,7 @@ export async function realParts(hsm: HsmKeysDeps['hsm'] = null): Promise<RealPar
     models,
     feed,
     validator,
-    authority,
+    ca,
     nowMs,
   };
   const by = (operator: string, reason = 'test'): Actor => ({

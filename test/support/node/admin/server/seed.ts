@@ -36,8 +36,8 @@ export function addSmimeKeys(
   address = ANNA,
   forceReissue = false,
 ): Promise<string[]> {
-  const authority = createCertificateAuthority(deps, SMALL_KEYS);
-  return createKeys({ ...deps, authority }, { address, technology: 'smime', forceReissue }, by());
+  const ca = createCertificateAuthority(deps, SMALL_KEYS);
+  return createKeys({ ...deps, ca }, { address, technology: 'smime', forceReissue }, by());
 }
 
 /** Imports a list of users in CSV format. */

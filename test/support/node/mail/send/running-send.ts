@@ -40,7 +40,7 @@ export const MAIL =
 
 let serial = 0;
 
-export function newCopy(mail: NewMail, nowMs: number): { header: QueueHeader; pieces: Uint8Array[] } {
+export function newCopy(mail: NewMail, nowMs: number): { header: QueueHeader; chunks: Uint8Array[] } {
   const recipients = (mail.recipients ?? ['bob@outside.example']).map((r) =>
     typeof r === 'string' ? { address: r } : r,
   );
@@ -68,7 +68,7 @@ export function newCopy(mail: NewMail, nowMs: number): { header: QueueHeader; pi
     traceId: spoolId,
     ...mail.header,
   };
-  return { header, pieces: [Buffer.from(mail.raw ?? MAIL)] };
+  return { header, chunks: [Buffer.from(mail.raw ?? MAIL)] };
 }
 
 /** `now`: the test's clock. */

@@ -27,7 +27,7 @@ export async function runningKeyServer(
       log: pino({ level: 'silent' }),
       handleOcsp: () => Promise.reject(new Error('no responder in this test')),
       lookUpStatus: lookUp,
-      findChallenge: async () => ({ kind: 'nothing' }),
+      findChallenge: async () => ({ kind: 'not-found' }),
     },
     certificate,
   );

@@ -186,8 +186,8 @@ export async function mailboxStage(changes: Partial<SharedSettings> = {}): Promi
 /** As the pipeline writes it. */
 function buildHeader(bytes: Uint8Array, atMs: number): MessageHeader {
   const parsed = parseMime(toOctets(bytes));
-  const content = parsed.kind === 'failed' ? null : extractMessageContent(parsed.mail);
-  const { from = '', to = '', cc = '', subject = '' } = content?.heading ?? {};
+  const content = parsed.kind === 'failed' ? null : extractMessageContent(parsed.value);
+  const { from = '', to = '', cc = '', subject = '' } = content?.headers ?? {};
   const fileNames = content?.attachments.map(({ name }) => name) ?? [];
   return {
     v: 1,

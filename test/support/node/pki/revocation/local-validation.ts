@@ -30,7 +30,7 @@ export function localStatusPorts(lists: ReadonlyMap<string, Uint8Array>, nowMs: 
     return bytes ? { kind: 'ok', bytes, mediaType: 'application/pkix-crl' } : noNetwork();
   };
   return {
-    authorities: new KnownCas(),
+    knownCas: new KnownCas(),
     local: { findByIssuer: () => [] },
     crls: createCrlCache({ get }, NO_FOLDER, nowMs),
     responders: createOcspClient({ exchange: noNetwork }, nowMs),

@@ -11,7 +11,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { createAdminClient } from '#node/admin/client/admin-client.ts';
-import type { MailRow } from '#node/admin/features/mail/messages/trace-model.ts';
+import type { MessageRow } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { QuarantineRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type {
   CertificateRow,
@@ -390,10 +390,10 @@ describe('messages', () => {
       WAIT_MS,
       () => gateway.output(),
     );
-    let rows: MailRow[] = [];
+    let rows: MessageRow[] = [];
     await until(
       async () => {
-        rows = await json<MailRow[]>(run('trace', '--search', bob, '--json'));
+        rows = await json<MessageRow[]>(run('trace', '--search', bob, '--json'));
         return rows[0]?.protections.length === 1;
       },
       WAIT_MS,

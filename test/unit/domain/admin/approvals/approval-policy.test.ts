@@ -6,7 +6,7 @@ import { specification } from '#test/unit/domain/specification.ts';
 
 const { given } = specification(approvalPolicyDecider);
 const demanded = { type: 'ConsentDemanded', acts: ['export-private-key'], at: 1 } as const;
-const demand = { type: 'DemandConsent', acts: ['export-private-key'], approverCount: 2, at: 1 } as const;
+const demand = { type: 'SetApprovalPolicy', acts: ['export-private-key'], approverCount: 2, at: 1 } as const;
 
 describe('the approval requirement', () => {
   it('is recorded once, and can be lifted', () => {

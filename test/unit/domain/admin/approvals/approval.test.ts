@@ -20,16 +20,17 @@ const asked: ApprovalEvent = { type: 'ApprovalAsked', ...facts, until: REQUEST_L
 const approved: ApprovalEvent = { type: 'ApprovalGiven', by: 'operator/otto', at: 2 };
 const used: ApprovalEvent = { type: 'ApprovalUsed', by: 'operator/anna', at: 3 };
 const declined: ApprovalEvent = { type: 'ApprovalDeclined', by: 'operator/otto', at: 3 };
-const approve = (by: string, acts: readonly string[], at = 2) => ({ type: 'Approve', by, acts, at }) as const;
+const approve = (by: string, permittedActions: readonly string[], at = 2) =>
+  ({ type: 'Approve', by, permittedActions, at }) as const;
 const use = { type: 'UseApproval', by: 'operator/anna', digest: 'd1', at: 3 } as const;
 
 describe('an approval request', () => {
   it('is recorded with its expiry time', () => {
     given()
-      .when({ type: 'AskApproval', ...facts, at: 1 })
+      .when({ type: 'RequestApproval', ...facts, at: 1 })
       .records(asked);
     given(asked)
-      .when({ type: 'AskApproval', ...facts, at: 2 })
+      .when({ type: 'RequestApproval', ...facts, at: 2 })
       .refuses('already-exists');
   });
 
@@ -64,14 +65,19 @@ describe('an approval request', () => {
   });
 
   it('can be declined until it is used, also by the requester', () => {
-    const decline = { type: 'Decline', by: 'operator/otto', acts: ['export-private-key'], at: 3 } as const;
+    const decline = {
+      type: 'Decline',
+      by: 'operator/otto',
+      permittedActions: ['export-private-key'],
+      at: 3,
+    } as const;
     given(asked).when(decline).records(declined);
     given(asked, approved).when(decline).records(declined);
     given(asked)
-      .when({ ...decline, by: 'operator/anna', acts: [] })
+      .when({ ...decline, by: 'operator/anna', permittedActions: [] })
       .records({ ...declined, by: 'operator/anna' });
     given(asked)
-      .when({ ...decline, acts: ['publish-rules'] })
+      .when({ ...decline, permittedActions: ['publish-rules'] })
       .refuses('wrong-role');
     given(asked, declined)
       .when(approve('operator/otto', ['export-private-key']))

@@ -1,13 +1,13 @@
 /** When backups are due, overdue and deleted. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { PlannedBackups } from '#domain/admin/backup/backup-plan.ts';
+import type { BackupPlanState } from '#domain/admin/backup/backup-plan.ts';
 import { expiredBackups, isBackupOverdue, nextBackupAt } from '#domain/admin/backup/backup-plan.ts';
 
 /** A time in March 2027, which starts on a Monday. */
 const at = (day: number, hour: number, minute = 0): number => Date.UTC(2027, 2, day, hour, minute);
 
-const every = (everyHours: number, destinationChangedAt = at(1, 9)): PlannedBackups => ({
+const every = (everyHours: number, destinationChangedAt = at(1, 9)): BackupPlanState => ({
   plan: { keys: ['age1'], target: { kind: 'folder', path: '/mnt' }, everyHours, atHourUtc: 2, keepDays: 30 },
   scheduledAt: at(1, 9),
   destinationChangedAt,
@@ -30,8 +30,8 @@ describe('the next backup', () => {
   });
 
   it('backs off while backups are stored but fail their test', () => {
-    const after = (untested: number) =>
-      nextBackupAt(every(24), { testedAt: at(2, 2), triedAt: at(9, 2), untested }, 0);
+    const after = (untestedCount: number) =>
+      nextBackupAt(every(24), { testedAt: at(2, 2), triedAt: at(9, 2), untestedCount }, 0);
     assert.deepEqual([1, 2, 3, 60].map(after), [at(9, 3), at(9, 4), at(9, 6), at(10, 2)]);
   });
 

@@ -31,12 +31,12 @@ describe('the From address', () => {
     ];
     for (const [value, address, name] of cases) {
       const result = from(value);
-      assert.ok(result.ok, `${value}: ${result.ok ? '' : `${result.reason} ${result.address}`}`);
-      assert.deepEqual([result.address.text, result.name], [address, name], value);
+      assert.ok(result.ok, `${value}: ${result.ok ? '' : `${result.reason} ${result.addressError}`}`);
+      assert.deepEqual([result.addressError.text, result.name], [address, name], value);
     }
   });
   it('is rejected with a code if there is none or more than one', () => {
-    assert.deepEqual(from(), { ok: false, reason: 'from-missing', address: null });
+    assert.deepEqual(from(), { ok: false, reason: 'from-missing', addressError: null });
     const cases: [string[], string][] = [
       [['jo@example.com', 'jo@example.com'], 'from-several-fields'],
       [['jo@example.com, jim@example.com'], 'from-several-addresses'],

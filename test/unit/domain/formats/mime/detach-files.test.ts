@@ -21,9 +21,9 @@ function without(mail: string, ...out: readonly string[]): { loose: string[]; re
   const octets = toOctets(Buffer.from(mail));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
-  const loose = findDetachableFiles(parsed.mail);
+  const loose = findDetachableFiles(parsed.value);
   const files = new Set(loose.filter((part) => out.includes(getFileName(part))));
-  const made = detachFiles(octets, parsed.mail, files);
+  const made = detachFiles(octets, parsed.value, files);
   return {
     loose: loose.map(getFileName).filter((name) => name !== ''),
     rest: Buffer.concat([...made.octets.chunks()]).toString(),
@@ -56,7 +56,7 @@ describe('a file in a message', () => {
       toOctets(Buffer.from(file('a.cer. Valid signature of the sender: boss@example.org'))),
     );
     assert.ok(parsed.kind === 'continue');
-    assert.match(fileLabel(parsed.mail), /^a\.cer\._Valid_signature_\S+$/);
+    assert.match(fileLabel(parsed.value), /^a\.cer\._Valid_signature_\S+$/);
   });
 
   it('stays if its detached signature is next to it', () => {

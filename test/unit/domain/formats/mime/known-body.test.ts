@@ -28,7 +28,7 @@ function assertSameTree(header: Uint8Array, bytes: Buffer, known: MimeEntity): b
     },
   };
   const result = parseWithKnownBody(watched, known);
-  assert.deepEqual(result.kind === 'continue' && plain(result.mail), plain(parsed(whole)));
+  assert.deepEqual(result.kind === 'continue' && plain(result.value), plain(parsed(whole)));
   return readTo < whole.sizeBytes;
 }
 

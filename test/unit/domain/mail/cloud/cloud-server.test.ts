@@ -39,7 +39,7 @@ const passed = (test: 'arrival' | 'bounce-in' | 'bounce-out'): CloudServerComman
   test,
   at,
 });
-const switchOn: CloudServerCommand = { type: 'SwitchCloudReturn', on: true, at };
+const switchOn: CloudServerCommand = { type: 'SetCloudReturnEnabled', on: true, at };
 
 function after(...commands: readonly CloudServerCommand[]): CloudServer {
   let state = initialState;

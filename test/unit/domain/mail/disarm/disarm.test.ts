@@ -209,7 +209,7 @@ describe('disarmed HTML', () => {
 describe('a disarmed message', () => {
   it('has its HTML parts rewritten, and all other bytes unchanged', () => {
     const bytes = fixture('outlook-mixed.eml');
-    const out = joinBytes(disarmMessage(toOctets(bytes), parsed(bytes))!.pieces);
+    const out = joinBytes(disarmMessage(toOctets(bytes), parsed(bytes))!.chunks);
     const before = [...walkEntities(parsed(bytes))];
     const after = [...walkEntities(parsed(out))];
     assert.deepEqual(
@@ -233,7 +233,7 @@ describe('a disarmed message', () => {
     assert.deepEqual(made.originals, [
       { name: 'original.html.txt', mediaType: 'text/plain', charset: undefined, octets: html },
     ]);
-    const out = joinBytes(made.pieces);
+    const out = joinBytes(made.chunks);
     assert.match(joinText(decodedBody(toOctets(out), parsed(out))), /č/);
     assert.equal(disarmMessage(toOctets(out), parsed(out)), null);
   });
@@ -245,7 +245,7 @@ describe('a disarmed message', () => {
         '\n--b\nContent-Type: image/png\nContent-ID: <Logo@x.example>\n' +
         'Content-Location: https://x.example/logo.png\n\nPNG\n--b--\n',
     );
-    const out = joinBytes(disarmMessage(toOctets(bytes), parsed(bytes))!.pieces);
+    const out = joinBytes(disarmMessage(toOctets(bytes), parsed(bytes))!.chunks);
     const html = joinText(decodedBody(toOctets(out), parsed(out).children[0]!));
     assert.deepEqual(html.match(/<img[^>]*>/g), Array(2).fill('<img src="cid:Logo@x.example">'));
     assert.equal(disarmMessage(toOctets(out), parsed(out)), null);
@@ -256,19 +256,19 @@ describe('a disarmed message', () => {
     const bytes = mail(
       `Content-Type: multipart/mixed; boundary=b\n\n--b\nContent-Type: message/rfc822; name=old.eml\n\n${attached}\n--b--\n`,
     );
-    const { originals, pieces } = disarmMessage(toOctets(bytes), parsed(bytes))!;
+    const { originals, chunks } = disarmMessage(toOctets(bytes), parsed(bytes))!;
     assert.deepEqual(
       originals.map(({ name, mediaType, octets }) => [name, mediaType, Buffer.from(octets)]),
       [['old.eml.txt', 'text/plain', Buffer.from(mail(attached))]],
     );
-    assert.doesNotMatch(joinBytes(pieces).toString(), /<img/);
+    assert.doesNotMatch(joinBytes(chunks).toString(), /<img/);
   });
   it('stays within the part limit', () => {
     const bytes = mail(
       `Content-Type: multipart/mixed; boundary=b\n\n${'--b\nContent-Type: text/html\n\nx\n'.repeat(900)}--b--\n`,
     );
-    const { pieces, originals } = disarmMessage(toOctets(bytes), parsed(bytes))!;
-    const types = parsed(joinBytes(pieces)).children.map((part) => part.contentType.value);
+    const { chunks, originals } = disarmMessage(toOctets(bytes), parsed(bytes))!;
+    const types = parsed(joinBytes(chunks)).children.map((part) => part.contentType.value);
     assert.equal(types.filter((type) => type === 'text/html').length, originals.length);
     assert.ok(originals.length > 0 && types.length + originals.length < PARTS_MAX);
   });
@@ -281,12 +281,12 @@ describe('a disarmed message', () => {
       mail('Content-Type: text/html; charset=utf-16le\n\n'),
       Buffer.from('<img src=x>gr\u00fc\u00df', 'utf16le'),
     ]);
-    const out = joinBytes(disarmMessage(toOctets(utf16), parsed(utf16))!.pieces);
+    const out = joinBytes(disarmMessage(toOctets(utf16), parsed(utf16))!.chunks);
     assert.match(joinText(decodedBody(toOctets(out), parsed(out))), /<body>\r\ngrüß/);
     const svg = mail(
       'From: a@b.example\nContent-Type: image/svg+xml\nContent-Disposition: inline\n\n<svg/>\n',
     );
-    const root = parsed(joinBytes(disarmMessage(toOctets(svg), parsed(svg))!.pieces));
+    const root = parsed(joinBytes(disarmMessage(toOctets(svg), parsed(svg))!.chunks));
     assert.equal(root.contentType.value, 'application/octet-stream');
     assert.deepEqual(
       root.header.fields.map((f) => f.key),
@@ -296,7 +296,7 @@ describe('a disarmed message', () => {
   it('keeps file names, and the type of XML data', () => {
     const disarmed = (head: string, body: string) => {
       const bytes = mail(`Content-Type: ${head}\n\n${body}\n`);
-      const out = joinBytes(disarmMessage(toOctets(bytes), parsed(bytes))!.pieces);
+      const out = joinBytes(disarmMessage(toOctets(bytes), parsed(bytes))!.chunks);
       const part = parsed(out);
       return [part.contentType.value, getFileName(part), joinText(decodedBody(toOctets(out), part)).trim()];
     };
@@ -336,7 +336,7 @@ describe('an attached message in base64', () => {
     for (const message of [html, attached(html)]) {
       const made = disarmed(attached(message));
       assert.ok(made?.isAltered);
-      const bytes = joinBytes(made.pieces);
+      const bytes = joinBytes(made.chunks);
       const file = parsed(bytes);
       assert.deepEqual(
         [file.contentType.value, getFileName(file), joinText(decodedBody(toOctets(bytes), file))],

@@ -19,7 +19,7 @@ const statuses = (...history: DkimEvent[]): string[] =>
 describe('the DKIM keys of a mail domain', () => {
   it('are generated, and sign once an operator activates them', () => {
     given()
-      .when({ type: 'MakeDkimKeys', name: 'a', keys: keysOf('a'), at: 1 })
+      .when({ type: 'CreateDkimKeys', name: 'a', keys: keysOf('a'), at: 1 })
       .records(made('a'));
     given(made('a')).when({ type: 'SignWithDkimKeys', name: 'a', at: 2 }).records(begun('a'));
     given(made('a'), begun('a')).when({ type: 'SignWithDkimKeys', name: 'a', at: 3 }).recordsNothing();
@@ -35,7 +35,7 @@ describe('the DKIM keys of a mail domain', () => {
   });
 
   it('never reuse a selector, and do not accumulate', () => {
-    const again = { type: 'MakeDkimKeys', name: 'a', keys: keysOf('a'), at: 9 } as const;
+    const again = { type: 'CreateDkimKeys', name: 'a', keys: keysOf('a'), at: 9 } as const;
     given(made('a'), { type: 'DkimKeysRevoked', name: 'a', at: 2 }).when(again).refuses('already-known');
     given(made('a'))
       .when({ ...again, name: 'b', keys: keysOf('a') })

@@ -135,7 +135,7 @@ describe('an email that the gateway writes', () => {
     const notice = buildSenderNotice({
       language: 'en',
       subject: '',
-      writtenAt: '',
+      sentAt: '',
       subjectPasswordProblem: null,
       timeZone,
       recipients,

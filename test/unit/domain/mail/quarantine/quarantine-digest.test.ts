@@ -12,7 +12,7 @@ const settings = { time: '08:00', zone: 'Europe/Berlin', to: ['olga@example.org'
 const set = (time: string): QuarantineDigestState => {
   const setAt = { day: '2026-12-20', time };
   const decision = quarantineDigestDecider.decide(
-    { type: 'SetHeldDigest', settings, setAt, at: 1 },
+    { type: 'SetQuarantineDigest', settings, setAt, at: 1 },
     quarantineDigestDecider.initialState,
   );
   assert.equal(decision.kind, 'accepted');
@@ -55,7 +55,7 @@ describe('the daily quarantine digest', () => {
       { ...settings, to: [] },
     ]) {
       const setAt = { day: '2026-12-20', time: '07:00' };
-      const command = { type: 'SetHeldDigest', settings: wrong, setAt, at: 1 } as const;
+      const command = { type: 'SetQuarantineDigest', settings: wrong, setAt, at: 1 } as const;
       assert.equal(
         quarantineDigestDecider.decide(command, quarantineDigestDecider.initialState).kind,
         'refused',

@@ -16,7 +16,7 @@ function isFound(body: string, chunkBytes: number): boolean {
         yield bytes.subarray(at, Math.min(at + chunkBytes, end));
     },
   };
-  return hasArmourMark(octets, parsed.mail);
+  return hasArmourMark(octets, parsed.value);
 }
 
 it('finds armour however quoted-printable spells and splits it', () => {

@@ -111,10 +111,10 @@ describe('the password of a pair', () => {
     given(made).when({ type: 'RequestPdfNotice', at: 30 }).records(asked);
     given(made, asked).when({ type: 'RequestPdfNotice', at: 31 }).recordsNothing();
     given(made, asked)
-      .when({ type: 'RecordPdfNotice', asked: 2, at: 32 })
+      .when({ type: 'RecordPdfNotice', requestVersion: 2, at: 32 })
       .records({ type: 'PdfNoticeSent', asked: 2, at: 32 });
     given(made, asked, { type: 'PdfNoticeSent', asked: 2, at: 32 })
-      .when({ type: 'RecordPdfNotice', asked: 2, at: 33 })
+      .when({ type: 'RecordPdfNotice', requestVersion: 2, at: 33 })
       .recordsNothing();
   });
   it('is never resent if the recipient chose it, or if it does not belong to a single sender', () => {

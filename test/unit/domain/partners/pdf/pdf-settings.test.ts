@@ -98,17 +98,17 @@ describe('an IP address that guesses passwords', () => {
     assert.equal(given(...failures(10)).state().lockedUntil, 9 + 5_000);
     assert.equal(given(...failures(40)).state().lockedUntil, 39 + 30 * 60_000);
     given(...failures(10))
-      .when({ type: 'FailPdfAddress', at: 5_000 })
+      .when({ type: 'RecordIpFailure', at: 5_000 })
       .refuses('locked');
     given(...failures(10))
-      .when({ type: 'FailPdfAddress', at: 5_009 })
+      .when({ type: 'RecordIpFailure', at: 5_009 })
       .records(failed(5_009));
   });
   it('is forgotten after a correct password or after a day', () => {
     given(...failures(10))
-      .when({ type: 'ClearPdfAddress', at: 20 })
+      .when({ type: 'ClearIpFailures', at: 20 })
       .records({ type: 'PdfAddressCleared', at: 20 });
-    given().when({ type: 'ClearPdfAddress', at: 20 }).recordsNothing();
+    given().when({ type: 'ClearIpFailures', at: 20 }).recordsNothing();
     assert.equal(given(...failures(9), failed(90_000_000)).state().failures, 1);
   });
 });

@@ -67,7 +67,7 @@ describe('the notice to a sender', () => {
     buildSenderNotice({
       language: 'en',
       subject: 'Offer',
-      writtenAt: 'today',
+      sentAt: 'today',
       recipients,
       subjectPasswordProblem: null,
     }).text;

@@ -12,7 +12,7 @@ const noticeOf = (
   buildSenderNotice({
     language,
     subject,
-    writtenAt: '18 December 2026 at 11:05',
+    sentAt: '18 December 2026 at 11:05',
     subjectPasswordProblem: null,
     recipients: [{ address: 'bo@partner.example', outcome }],
   });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
-import { isWrittenBy } from '#domain/partners/webmail/submission.ts';
+import { hasFromAddress } from '#domain/partners/webmail/submission.ts';
 import { MessageBuilder } from '#node/partners/page-kit/message-builder.ts';
 
 const writtenBy = (from: string) =>
@@ -29,10 +29,10 @@ it("a webmail message must name the mailbox's owner as its author, and no one el
     '"a b"@client.example',
     `${'l'.repeat(64)}@${'d'.repeat(60)}.example`,
   ];
-  for (const address of addresses) assert.ok(isWrittenBy(writtenBy(address), address), address);
-  assert.ok(isWrittenBy(writtenBy('MIA@Client.example'), 'mia@client.example'), 'as she has typed it');
-  assert.ok(!isWrittenBy(writtenBy('chief@example.org'), 'mia@client.example'));
-  assert.ok(!isWrittenBy(writtenBy('mia@client.example>, <chief@example.org'), 'mia@client.example'));
+  for (const address of addresses) assert.ok(hasFromAddress(writtenBy(address), address), address);
+  assert.ok(hasFromAddress(writtenBy('MIA@Client.example'), 'mia@client.example'), 'as she has typed it');
+  assert.ok(!hasFromAddress(writtenBy('chief@example.org'), 'mia@client.example'));
+  assert.ok(!hasFromAddress(writtenBy('mia@client.example>, <chief@example.org'), 'mia@client.example'));
   const two = 'From: <mia@client.example>\r\nFrom: <chief@example.org>\r\n\r\n';
-  assert.ok(!isWrittenBy(toOctets(Buffer.from(two)), 'mia@client.example'));
+  assert.ok(!hasFromAddress(toOctets(Buffer.from(two)), 'mia@client.example'));
 });

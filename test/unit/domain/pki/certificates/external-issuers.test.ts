@@ -84,7 +84,7 @@ describe('an external issuer', () => {
 
 describe('a request to an external issuer', () => {
   const begin = { type: 'RequestExternally', keyId: 'k', request: 'cGtjczEw', issuer: url, at: 1 } as const;
-  const answer = { type: 'AnswerExternalRequest', certificate: 'ab', notAfter: 9, at: 3 } as const;
+  const answer = { type: 'CompleteExternalRequest', certificate: 'ab', notAfter: 9, at: 3 } as const;
   const state = (...commands: readonly ExternalRequestCommand[]): ExternalRequest =>
     after(externalRequestDecider, ...commands)[0];
 

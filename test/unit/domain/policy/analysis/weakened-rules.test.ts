@@ -14,7 +14,7 @@ const CEO = { sender: 'ceo@example.org' };
 /** Each rule is its condition followed by its actions. */
 function warnings(...rules: object[][]): string {
   const named = rules.map(([when, ...actions], i) => ({ name: `r${i}`, when, passes: [{ actions }] }));
-  return findWeakenedRules(compileRules(named).book)
+  return findWeakenedRules(compileRules(named).source)
     .map(({ message }) => message)
     .join();
 }

@@ -10,7 +10,7 @@ import {
   referencedFields,
   serialiseDecision,
 } from '#domain/policy/planning/decision-record.ts';
-import { NotRecorded, parseFacts, serialiseFacts } from '#domain/policy/recorded-facts.ts';
+import { NotRecordedError, parseFacts, serialiseFacts } from '#domain/policy/recorded-facts.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
 
@@ -145,7 +145,7 @@ describe('a recorded decision', () => {
     assert.ok(Array.isArray(record.view.mail.header('X-Spam')));
     assert.throws(
       () => record.view.mail.header('X-Label'),
-      (error) => error instanceof NotRecorded && error.factName === 'x-label',
+      (error) => error instanceof NotRecordedError && error.factName === 'x-label',
     );
   });
 });

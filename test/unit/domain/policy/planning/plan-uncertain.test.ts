@@ -139,7 +139,7 @@ describe('a user whose directory does not respond', () => {
 
   it('is shown as unknown in the explanation, and gives the same decision in a replay', () => {
     const user = unknown();
-    const [asked] = explainRules(compileRules(ENCRYPTS).book, { ...mail, senderPerson: user }, partner);
+    const [asked] = explainRules(compileRules(ENCRYPTS).source, { ...mail, senderPerson: user }, partner);
     assert.match(JSON.stringify(asked?.when), /no response from the directory office/);
     const { view, plans } = decideAndRecord(() => compileRules(ENCRYPTS), viewOf(user), []);
     const record = parseDecision(serialiseDecision({ view, plans } as unknown as DecisionRecord));

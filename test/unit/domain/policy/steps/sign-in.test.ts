@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type RecipientFacts, UNLISTED } from '#domain/policy/facts.ts';
-import { protectsAsWell } from '#domain/policy/planning/compare-plans.ts';
+import { isAtLeastAsProtective } from '#domain/policy/planning/compare-plans.ts';
 import { requiredDirectoryLookups } from '#domain/policy/planning/directory-lookups.ts';
 import { planRecipient } from '#domain/policy/planning/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
@@ -103,14 +103,14 @@ describe('signIn', () => {
     const [password, code] = [encrypt(), encrypt(['password', 'email'])].map((action) =>
       plan('possible', action),
     );
-    assert.equal(protectsAsWell(password!, code!), true);
-    assert.equal(protectsAsWell(code!, password!), false);
+    assert.equal(isAtLeastAsProtective(password!, code!), true);
+    assert.equal(isAtLeastAsProtective(code!, password!), false);
   });
 
   it('needs at least one method, and a schema that older gateways reject', () => {
     assert.notEqual(ruleProblems(rules(encrypt([]))), '');
     const schemaOf = (action: object, beside: object) =>
-      ruleSetSchemaVersion(compileRules(rules(action), beside).book);
+      ruleSetSchemaVersion(compileRules(rules(action), beside).source);
     assert.equal(schemaOf(encrypt(), {}), 3);
     assert.equal(schemaOf(encrypt(), { commands: { secure: 'sms=' } }), 6);
     assert.equal(schemaOf(link(['email']), {}), 6);

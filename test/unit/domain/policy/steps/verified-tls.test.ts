@@ -43,7 +43,7 @@ describe('the tls method', () => {
     assert.equal(outcome(planOf({ possible: partner.possible }, usual)), 'smime');
     assert.equal(outcome(planOf({ tls: { level: null, cause: 'no' } }, usual)), 'pdf');
     assert.equal(outcome(planOf({ tls: undefined }, usual)), 'pdf');
-    assert.equal(ruleSetSchemaVersion(rules(usual).book), 7);
+    assert.equal(ruleSetSchemaVersion(rules(usual).source), 7);
   });
 
   it("does not lend one domain's proof to another address, route or profile", () => {

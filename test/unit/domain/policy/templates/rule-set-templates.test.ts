@@ -197,7 +197,7 @@ describe('other rule sets', () => {
         },
         { name: 'General', when: outgoing, passes: [{ actions: [general] }] },
       ];
-      return outcome(subject, compiled(rules, { commands: { secure: '[secure]' } }).book, keyless, true);
+      return outcome(subject, compiled(rules, { commands: { secure: '[secure]' } }).source, keyless, true);
     };
     for (const subject of [
       'Re: Secure: Results',

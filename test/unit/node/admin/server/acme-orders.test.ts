@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { pino } from 'pino';
-import type { AcmeTerms } from '#domain/admin/system/shared-certificates.ts';
+import type { AcmeOrderConfig } from '#domain/admin/system/shared-certificates.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import {
   createAcmeOrderer,
@@ -29,7 +29,7 @@ const terms = {
   directory: `${CA}/directory`,
   names: ['example.com'],
   user: null,
-} as unknown as AcmeTerms;
+} as unknown as AcmeOrderConfig;
 
 type Reply = [status: number, body: object, headers?: Record<string, string[]>];
 

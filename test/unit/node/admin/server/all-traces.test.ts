@@ -8,20 +8,24 @@ import {
   type GatewayResponse,
   type QueryGateways,
 } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { MailState } from '#node/admin/features/mail/messages/message-status.ts';
+import type { MessageState } from '#node/admin/features/mail/messages/message-status.ts';
 import { listMessages } from '#node/admin/features/mail/messages/messages-router.ts';
 import { withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
 import type { TraceResponseSource } from '#node/admin/features/mail/messages/trace-query.ts';
-import { type MailParts, NO_PARTS, readTraceLine } from '#node/admin/features/mail/messages/trace-records.ts';
+import {
+  type MessageRecords,
+  NO_PARTS,
+  readTraceLine,
+} from '#node/admin/features/mail/messages/trace-records.ts';
 import { journals, MAIL_ID } from '#test/support/node/admin/server/trace-fixture.ts';
 
-type Mails = Readonly<Record<string, MailParts>>;
+type Mails = Readonly<Record<string, MessageRecords>>;
 
 const START = Date.UTC(2026, 10, 23, 9, 0);
-const received = (spoolId: string, atMs: number): MailParts =>
+const received = (spoolId: string, atMs: number): MessageRecords =>
   partsOf('receive', { ...journals.receive[0]!, spoolId, atMs });
 
-function partsOf(journal: 'receive' | 'protect' | 'send', record: object, before = NO_PARTS): MailParts {
+function partsOf(journal: 'receive' | 'protect' | 'send', record: object, before = NO_PARTS): MessageRecords {
   const read = readTraceLine(journal, JSON.stringify(record));
   assert.ok(read);
   return withRecords(before, [read]);
@@ -79,16 +83,16 @@ function tracesOf(world: World): ClusterTraces {
   );
 }
 
-const ALL = { search: '', state: null as MailState | null, before: null as string | null, limit: 3 };
+const ALL = { search: '', state: null as MessageState | null, before: null as string | null, limit: 3 };
 
 /** Reads all pages in turn, and checks that oldest-first order gives the same messages. */
-async function walk(traces: ClusterTraces, state: MailState | null = null): Promise<string[]> {
+async function walk(traces: ClusterTraces, state: MessageState | null = null): Promise<string[]> {
   const ids = await pages(traces, state, '-atMs');
   assert.deepEqual(await pages(traces, state, 'atMs'), ids.toReversed());
   return ids;
 }
 
-async function pages(traces: ClusterTraces, state: MailState | null, order: string): Promise<string[]> {
+async function pages(traces: ClusterTraces, state: MessageState | null, order: string): Promise<string[]> {
   const ids: string[] = [];
   for (let before: string | null = null; ; ) {
     const { rows, next } = await listMessages(traces, { ...ALL, state, before, order });
@@ -101,8 +105,8 @@ async function pages(traces: ClusterTraces, state: MailState | null, order: stri
 
 describe('a search across all gateways', () => {
   it('merges by time, page by page, and omits nothing', async () => {
-    const first: Record<string, MailParts> = {};
-    const second: Record<string, MailParts> = {};
+    const first: Record<string, MessageRecords> = {};
+    const second: Record<string, MessageRecords> = {};
     const all: string[] = [];
     for (let n = 0; n < 20; n++) {
       const id = `mail-${String(n).padStart(2, '0')}`;
@@ -152,7 +156,7 @@ describe('a search across all gateways', () => {
   });
 
   it("finds a message that was taken over by the second gateway's result, wherever a page ends", async () => {
-    const sent = (atMs: number): MailParts =>
+    const sent = (atMs: number): MessageRecords =>
       journals.send.reduce(
         (parts, record) => partsOf('send', record, parts),
         partsOf('protect', { ...journals.protect[0]!, atMs }),

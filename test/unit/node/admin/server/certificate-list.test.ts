@@ -36,7 +36,7 @@ describe('the certificate list', () => {
     return listCertificates(parts, request, {
       validator: validator as never,
       nowMs: 1000,
-      isTrustedAuthority: () => assert.fail(),
+      isTrustedCa: () => assert.fail(),
       isPinned: () => false,
       isListedInDirectory: () => assert.fail(),
       undecidedIds: new Set(),
@@ -73,7 +73,7 @@ describe('the certificate list', () => {
     const request = { search: 'p1@', kind: null, technology: null, page: 0, pageRows: 1 };
     const rows = {
       nowMs: 1000,
-      isTrustedAuthority: () => assert.fail(),
+      isTrustedCa: () => assert.fail(),
       isPinned: () => false,
       isListedInDirectory: () => assert.fail(),
       undecidedIds: new Set<string>(),

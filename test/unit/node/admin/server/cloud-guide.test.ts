@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { findReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
 import { evaluateTestMessage } from '#node/admin/features/mail/cloud/test-message.ts';
-import type { MailState } from '#node/admin/features/mail/messages/message-status.ts';
-import type { DeliveryAttempt, MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+import type { MessageState } from '#node/admin/features/mail/messages/message-status.ts';
+import type { DeliveryAttempt, MessageTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 
 const attempt = (outcome: DeliveryAttempt['outcome'], answer: string, atMs = 1): DeliveryAttempt => ({
   atMs,
@@ -17,10 +17,10 @@ const attempt = (outcome: DeliveryAttempt['outcome'], answer: string, atMs = 1):
 });
 
 function mail(
-  state: MailState,
+  state: MessageState,
   attempts: DeliveryAttempt[] = [],
   { zone = 'inside' as 'inside' | 'outside', messageId = '<one@x>', spoolId = 'a' } = {},
-): MailTrace {
+): MessageTrace {
   const copies = [{ queueId: 'q', deliverTo: 'x@y.example', protection: 'none', attempts }];
   return {
     spoolId,
@@ -29,7 +29,7 @@ function mail(
     state,
     session: { zone },
     decision: { recipients: [{ copies }] },
-  } as unknown as MailTrace;
+  } as unknown as MessageTrace;
 }
 
 describe('a test message', () => {

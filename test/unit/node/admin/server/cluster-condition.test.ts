@@ -28,7 +28,7 @@ function condition(
       const [role, word] = text.split(' ') as [GatewayRole, Word];
       return { node: String(index), role, alive: alive[word] };
     }),
-    obstacle: over.obstacle ?? null,
+    writeBlocker: over.obstacle ?? null,
     shadow: over.shadow ?? 'prefer',
     refusing: over.refusing ?? false,
   });

@@ -18,7 +18,7 @@ const member = (node: string, over: Partial<ClusterMember> = {}): ClusterMember 
   ackedPosition: 90n,
   twinHosts: [],
   version: '0.1.0',
-  reads: 1,
+  maxLogFormat: 1,
   ...over,
 });
 
@@ -35,7 +35,7 @@ const view: ClusterView = {
     member('w', { role: 'witness', alive: false, ackedPosition: null }),
   ],
   spoolEpoch: 1,
-  former: [],
+  formerMembers: [],
   departure: null,
   leaseUntilNs: null,
 };
@@ -47,7 +47,7 @@ const log: LogStatus = {
   quorumHead: 100n,
   writable: true,
   reason: '',
-  obstacle: null,
+  writeBlocker: null,
   notice: '',
   damagedAt: null,
 };
@@ -58,7 +58,7 @@ const there = (rows: ReturnType<typeof memberRows>) => rows.map(({ alive }) => a
 
 describe('the member rows', () => {
   it('measure lag against the newest position of any member; the local position is exact', () => {
-    const rows = memberRows({ view, log, engine: [] });
+    const rows = memberRows({ view, log, etcdMembers: [] });
     assert.deepEqual(
       rows.map(({ position, behind }) => [position, behind]),
       [
@@ -67,23 +67,23 @@ describe('the member rows', () => {
         [null, null],
       ],
     );
-    const [own] = memberRows({ view, log: { ...log, localHead: 70n }, engine: [] });
+    const [own] = memberRows({ view, log: { ...log, localHead: 70n }, etcdMembers: [] });
     assert.equal(own?.behind, 20);
   });
 
   it('know about a witness only through etcd', () => {
-    assert.deepEqual(there(memberRows({ view, log, engine: [witness] })), [true, false, true]);
-    assert.deepEqual(there(memberRows({ view, log, engine: [{ ...witness, answers: false }] })), [
+    assert.deepEqual(there(memberRows({ view, log, etcdMembers: [witness] })), [true, false, true]);
+    assert.deepEqual(there(memberRows({ view, log, etcdMembers: [{ ...witness, answers: false }] })), [
       true,
       false,
       false,
     ]);
-    assert.deepEqual(there(memberRows({ view, log, engine: [] })), [true, false, null]);
+    assert.deepEqual(there(memberRows({ view, log, etcdMembers: [] })), [true, false, null]);
   });
 
   it('do not show stale data about other members after the quorum is lost', () => {
-    for (const obstacle of ['no-quorum', 'fenced'] as const) {
-      assert.deepEqual(there(memberRows({ view, log: { ...log, obstacle }, engine: [] })), [
+    for (const writeBlocker of ['no-quorum', 'fenced'] as const) {
+      assert.deepEqual(there(memberRows({ view, log: { ...log, writeBlocker }, etcdMembers: [] })), [
         true,
         null,
         null,
@@ -93,7 +93,7 @@ describe('the member rows', () => {
 
   it('show whether the others respond when there is no quorum, and why one accepts no mail', () => {
     const report = { hasQuorum: false, isDiskFull: true, runLevel: 'running' } as const;
-    const facts = { view, log: { ...log, obstacle: 'no-quorum' }, engine: [] } as const;
+    const facts = { view, log: { ...log, writeBlocker: 'no-quorum' }, etcdMembers: [] } as const;
     const silent = rowsOf(facts, [{ node: 'b', isResponsive: false, clockOffsetMs: null, report: null }]);
     assert.deepEqual(there(silent), [true, false, null]);
     const [, full] = rowsOf(facts, [{ node: 'b', isResponsive: true, clockOffsetMs: 7, report }]);

@@ -41,7 +41,7 @@ function leaving() {
   return createDrainService(
     { ledger: cluster.ledger } as never,
     { view: async () => ({ members, self: 'a' }) } as never,
-    { drain: async () => STAYS },
+    { getDrainState: async () => STAYS },
   );
 }
 

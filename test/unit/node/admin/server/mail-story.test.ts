@@ -10,7 +10,11 @@ import {
 } from '#node/admin/features/mail/messages/explain-outcome.ts';
 import { buildTimeline } from '#node/admin/features/mail/messages/timeline.ts';
 import { mergeParts, withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
-import { type MailParts, NO_PARTS, readTraceLine } from '#node/admin/features/mail/messages/trace-records.ts';
+import {
+  type MessageRecords,
+  NO_PARTS,
+  readTraceLine,
+} from '#node/admin/features/mail/messages/trace-records.ts';
 import { journals, QUARANTINED_ID } from '#test/support/node/admin/server/trace-fixture.ts';
 
 const [, quarantined] = journals.protect;
@@ -49,8 +53,8 @@ const LINES = [
   ['send', { ...sent, event: 'delivered', atMs: atMs + 71_000, reply: '250 Ok' }],
 ] as const;
 
-const partsOf = (lines: readonly (typeof LINES)[number][]): MailParts =>
-  lines.reduce<MailParts>((parts, [journal, record]) => {
+const partsOf = (lines: readonly (typeof LINES)[number][]): MessageRecords =>
+  lines.reduce<MessageRecords>((parts, [journal, record]) => {
     const read = readTraceLine(journal, JSON.stringify(record));
     assert.ok(read, journal);
     return withRecords(parts, [read]);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { buildTrace } from '#node/admin/features/mail/messages/build-trace.ts';
 import { buildHops } from '#node/admin/features/mail/messages/hops.ts';
-import { toMailRow } from '#node/admin/features/mail/messages/trace-model.ts';
+import { toMessageRow } from '#node/admin/features/mail/messages/trace-model.ts';
 import { withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
 import {
   NO_PARTS,
@@ -59,7 +59,7 @@ const acted = (atMs: number, act: string): TraceRecord =>
   });
 
 const partsOf = (...records: TraceRecord[]) => withRecords(NO_PARTS, records);
-const rowFor = (...records: TraceRecord[]) => toMailRow(buildTrace(MAIL_ID, partsOf(...records)));
+const rowFor = (...records: TraceRecord[]) => toMessageRow(buildTrace(MAIL_ID, partsOf(...records)));
 
 describe('the status of a recipient', () => {
   const queued = decided(1, {});

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { pino } from 'pino';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import {
-  type AcmeTerms,
+  type AcmeOrderConfig,
   SHARED_CERTIFICATES_STREAM,
   type SharedCertificate,
   sharedCertificatesDecider,
@@ -67,7 +67,7 @@ async function pair() {
     });
     return () => job(RUNNING);
   }
-  const terms = { id: 'order', directory: 'https://ca.example/' } as AcmeTerms;
+  const terms = { id: 'order', directory: 'https://ca.example/' } as AcmeOrderConfig;
   const meta = { requestId: 'order', actor: 'cli', reason: '', atMs: state.nowMs };
   await execute(
     ledger,

@@ -7,7 +7,7 @@ import { createFinding, type Finding } from '#node/admin/features/system/setup/f
 import {
   ENTRY_NAMES,
   getManagingRole,
-  isHarmless,
+  isExemptFromApproval,
   isShareable,
 } from '#node/platform/config/declared-settings.ts';
 import { adminTexts } from '#test/support/admin-texts.ts';
@@ -35,7 +35,7 @@ describe('the entries that operators may change', () => {
     ]) {
       assert.ok(ENTRY_NAMES.includes(name), name);
       assert.deepEqual(
-        [getManagingRole(name), isShareable(name), isHarmless(name)],
+        [getManagingRole(name), isShareable(name), isExemptFromApproval(name)],
         [null, false, false],
         name,
       );

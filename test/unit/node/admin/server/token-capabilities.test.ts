@@ -8,19 +8,15 @@ const all = { authorities: true, signing: true, decryption: true, dkim: true };
 
 describe('a token that cannot decrypt with RSA', () => {
   it('is rejected for decryption keys while any domain has RSA keys', () => {
-    const problem = describeMissingCapability(lacks, all, { authorities: ['rsa'], users: ['ec', 'rsa'] });
+    const problem = describeMissingCapability(lacks, all, { cas: ['rsa'], users: ['ec', 'rsa'] });
     assert.match(problem?.message ?? '', /lacks CKM_RSA_X_509 .* decryption .* certificate profile/);
   });
 
   it('is accepted for signing keys, and for elliptic curve decryption keys', () => {
     assert.equal(
-      describeMissingCapability(
-        lacks,
-        { ...all, decryption: false },
-        { authorities: ['rsa'], users: ['rsa'] },
-      ),
+      describeMissingCapability(lacks, { ...all, decryption: false }, { cas: ['rsa'], users: ['rsa'] }),
       null,
     );
-    assert.equal(describeMissingCapability(lacks, all, { authorities: ['rsa'], users: ['ec'] }), null);
+    assert.equal(describeMissingCapability(lacks, all, { cas: ['rsa'], users: ['ec'] }), null);
   });
 });

@@ -5,7 +5,7 @@ import { buildTrace } from '#node/admin/features/mail/messages/build-trace.ts';
 import { buildTimeline } from '#node/admin/features/mail/messages/timeline.ts';
 import { mergeParts, withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
 import {
-  type MailParts,
+  type MessageRecords,
   NO_PARTS,
   readTraceLine,
   type TraceRecord,
@@ -50,9 +50,9 @@ const blind = decided((address) => address);
 const delivered = OTHERS.map((address, n) => sent(address, 'delivered', 100 + n, [address]));
 
 /** Adds the records one at a time, as the index does. */
-const partsOf = (...records: TraceRecord[]): MailParts =>
+const partsOf = (...records: TraceRecord[]): MessageRecords =>
   records.reduce((parts, record) => withRecords(parts, [record]), NO_PARTS);
-const stateOf = (parts: MailParts): string => buildTrace(MAIL_ID, parts).state;
+const stateOf = (parts: MessageRecords): string => buildTrace(MAIL_ID, parts).state;
 
 describe('the trace of a message with many recipients', () => {
   it('says sent when every blind copy has been delivered', () => {

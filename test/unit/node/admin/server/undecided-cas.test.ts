@@ -5,13 +5,13 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { GatewayResponse } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { AuthoritiesDeps } from '#node/admin/features/pki/authorities/authorities-service.ts';
 import { createTrustDecisionMethods } from '#node/admin/features/pki/authorities/authorities-service.ts';
-import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';
+import type { SeenCa } from '#node/pki/validation/untrusted-authorities.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { makeCertificate, NOW } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const { certificate } = makeCertificate({ name: 'Their CA' });
 
-const seen = (address: string, change: Partial<SeenAuthority>): SeenAuthority => ({
+const seen = (address: string, change: Partial<SeenCa>): SeenCa => ({
   sha256: certificate.sha256,
   der: toBase64Url(certificate.der),
   addresses: [address],
@@ -21,7 +21,7 @@ const seen = (address: string, change: Partial<SeenAuthority>): SeenAuthority =>
   ...change,
 });
 
-const gateway = (node: string, authorities: SeenAuthority[] | null): GatewayResponse => ({
+const gateway = (node: string, authorities: SeenCa[] | null): GatewayResponse => ({
   node,
   name: node,
   sources: authorities && [{ of: null, moments: [], next: null, mails: [], authorities }],

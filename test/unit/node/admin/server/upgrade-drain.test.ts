@@ -47,7 +47,7 @@ async function inItsTurn(t: TestContext, drain: DrainMode) {
     settings: { node: 'b' },
     log: pino({ level: 'silent' }),
     ledger: { ...cluster.ledger, head: async () => ({}) },
-    others: { drain: async () => ({ draining: true, left: 0 }) },
+    peerProxy: { getDrainState: async () => ({ draining: true, left: 0 }) },
   } as unknown as UpgradeDrainDeps;
   const record = (command: UpgradeCommand) =>
     perform(parts, upgradeDecider, UPGRADE_STREAM, command, gatewayActor(parts, 'b'));
@@ -64,7 +64,7 @@ async function inItsTurn(t: TestContext, drain: DrainMode) {
     layout,
     byOperator: (command: Parameters<typeof cluster.change>[0]) => cluster.change(command).then(reached),
     drained: () => createDrainStep(parts, status as never, 'b')(drain, models.upgrade.last!),
-    callOff: () => record({ type: 'CallOffUpgrade', at: 4 }),
+    callOff: () => record({ type: 'CancelUpgrade', at: 4 }),
     /** The drained gateways and the run level, after the gateway has polled. */
     async left() {
       await endOwnDrain(parts, 'b');
@@ -92,7 +92,7 @@ it('pauses until the upgrade no longer needs the pause', async (t) => {
 it('does not overrule an operator who cancels the drain', async (t) => {
   const { drained, byOperator } = await inItsTurn(t, 'hand-over');
   await drained();
-  await byOperator({ type: 'CallOffDeparture', node: 'b', at: 4 });
+  await byOperator({ type: 'CancelDeparture', node: 'b', at: 4 });
   assert.deepEqual(await drained(), { kind: 'failed', reason: 'an operator has cancelled its drain' });
 });
 

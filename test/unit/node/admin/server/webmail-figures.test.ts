@@ -1,7 +1,7 @@
 /** How soon webmail messages are read, across several pages of traces. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { MailPage } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { MessagePage } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MailboxEvent } from '#node/admin/features/mail/messages/trace-model.ts';
 import { loadMessageStatistics } from '#node/admin/features/partners/webmail/webmail-service.ts';
 
@@ -11,10 +11,10 @@ const mail = (...mailboxes: (readonly [MailboxEvent['act'], number])[][]) =>
   ({
     atMs: NOW,
     mailboxes: mailboxes.map((marks) => marks.map(([act, hours]) => ({ act, atMs: NOW + hours * HOUR }))),
-  }) as unknown as MailPage['rows'][number];
+  }) as unknown as MessagePage['rows'][number];
 
 it('counts each recipient once, and counts a reply as a read', async () => {
-  const pages: Record<string, MailPage> = {
+  const pages: Record<string, MessagePage> = {
     first: {
       rows: [
         mail(
@@ -35,9 +35,9 @@ it('counts each recipient once, and counts a reply as a read', async () => {
     },
   };
   const asked: unknown[] = [];
-  const search = async (request: { before: string | null; left?: string }): Promise<MailPage> => {
+  const search = async (request: { before: string | null; left?: string }): Promise<MessagePage> => {
     asked.push(request.left);
-    return pages[request.before ?? 'first'] as MailPage;
+    return pages[request.before ?? 'first'] as MessagePage;
   };
   assert.deepEqual(await loadMessageStatistics({ search }, NOW), {
     letters: 4,

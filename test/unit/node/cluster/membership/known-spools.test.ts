@@ -29,7 +29,7 @@ const member = (node: string, spoolEpoch: number, spoolOwner: string): ClusterMe
   ackedPosition: null,
   twinHosts: [],
   version: '',
-  reads: 1,
+  maxLogFormat: 1,
   spoolEpoch,
   spoolOwner,
 });
@@ -37,9 +37,12 @@ const member = (node: string, spoolEpoch: number, spoolOwner: string): ClusterMe
 describe('the known spool claims', () => {
   it('are the latest that the quorum reported, and never from an older epoch', async () => {
     const gone = { node: 'c', alive: false, spoolEpoch: 2, spoolOwner: 'a' };
-    saveSpoolClaims({ cluster }, { members: [member('a', 1, 'a'), member('b', 3, 'a')], former: [gone] });
+    saveSpoolClaims(
+      { cluster },
+      { members: [member('a', 1, 'a'), member('b', 3, 'a')], formerMembers: [gone] },
+    );
     // After a restart without a quorum, nothing has been reported yet.
-    saveSpoolClaims({ cluster }, { members: [member('a', 1, 'a'), member('b', 1, 'b')], former: [] });
+    saveSpoolClaims({ cluster }, { members: [member('a', 1, 'a'), member('b', 1, 'b')], formerMembers: [] });
     const quorum = new FakeQuorum();
     const client = quorum.client();
     await client.txn({

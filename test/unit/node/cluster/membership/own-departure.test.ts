@@ -88,7 +88,7 @@ describe('a gateway that is asked to leave', () => {
     nowMs += 1;
     await gateway.poll(departure);
     assert.deepEqual(await kinds(), ['DepartureBegun', 'DepartureGivenUp']);
-    const { departure: after } = await cluster.change({ type: 'CallOffDeparture', node: 'a', at: 3 });
+    const { departure: after } = await cluster.change({ type: 'CancelDeparture', node: 'a', at: 3 });
     assert.match(after!.givenUp, /^1 messages are left .*no other gateway can accept 1 messages/);
     mails = EMPTY;
     await gateway.poll(after);

@@ -45,7 +45,7 @@ function holderOf(t: TestContext, ownId = '') {
       findNewerClaim: (_: string, epoch: number) => (epoch < 1 ? { epoch: 1, owner: 'c' } : null),
     },
     self: () => 'b',
-    getOwnerNotes: () => ({ getAdopter: () => null }),
+    getOwnerJournal: () => ({ getAdopter: () => null }),
     isInLocalSpool: (id: string) => id === ownId,
   } as unknown as CopyRoutesPorts);
   const answer: Answering = async ({ method, path, headers = {}, body }) => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { deflateSync } from 'node:zlib';
 import { toOctets } from '#domain/formats/mime/octets.ts';
-import type { PlacedQuery } from '#domain/policy/content/inspection.ts';
+import type { ScopedQuery } from '#domain/policy/content/inspection.ts';
 import { detectFiles } from '#node/formats/inspection/detect-files.ts';
 import { inspectMessage } from '#node/formats/inspection/inspect-message.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
@@ -296,7 +296,7 @@ describe('inspecting a message', () => {
     const timeouts: number[] = [];
     const slow: DocumentPort = async ({ timeoutMs, limits }) => {
       timeouts.push(timeoutMs);
-      return { unreadable: [], remainingLimits: limits, tookMs: timeoutMs };
+      return { unreadable: [], remainingLimits: limits, cpuTimeMs: timeoutMs };
     };
     const message = withFiles(...Array.from({ length: 5 }, () => file('a.pdf', '%PDF-1.7')));
     assert.deepEqual(await findings(message, slow), ['attachments too-large']);
@@ -336,7 +336,7 @@ describe('several queries', () => {
     const body = `Diagnosis for ${ONE}, case K-12. BSN 111222333, DE89 3704 0044 0532 0130 00.`;
     const octets = toOctets(Buffer.from(`Subject: Diagnosis\r\n${text(body)}`));
     const words = (name: string | null, ...entries: string[]) => [{ name, entries }];
-    const queries: PlacedQuery[] = [
+    const queries: ScopedQuery[] = [
       {
         query: { words: words(null, 'diagnosis', 'case'), patterns: ['/PAT-\\d+/'], detectors: ['iban'] },
         in: ['subject', 'body'],

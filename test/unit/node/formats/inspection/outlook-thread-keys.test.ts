@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
-import { MARK } from '#domain/policy/planning/conversation-marks.ts';
+import { CONVERSATION_MARK } from '#domain/policy/planning/conversation-marks.ts';
 import { readOutlookThreadKeys } from '#node/formats/inspection/outlook-thread-keys.ts';
 import { findConversation } from '#node/mail/protect/requests/conversations.ts';
 
@@ -10,11 +10,11 @@ it('counts an attached Outlook message as protected if the reader gives up', asy
   const octets = toOctets(Buffer.from('Content-Type: application/vnd.ms-outlook\r\n\r\nMessage\r\n'));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
-  const keys = await readOutlookThreadKeys(octets, parsed.mail, async ({ limits }) => ({
+  const keys = await readOutlookThreadKeys(octets, parsed.value, async ({ limits }) => ({
     unreadable: ['too-large'],
     remainingLimits: limits,
-    tookMs: 1,
+    cpuTimeMs: 1,
   }));
   const ports = { conversations: { find: async () => [0] } };
-  assert.equal(await findConversation(ports as never, keys, 'main'), MARK.encrypted);
+  assert.equal(await findConversation(ports as never, keys, 'main'), CONVERSATION_MARK.encrypted);
 });

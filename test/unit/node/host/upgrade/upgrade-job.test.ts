@@ -4,13 +4,13 @@ import { describe, it, type TestContext } from 'node:test';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { type Upgrade, type UpgradeCommand, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import {
+  type ClusterSurvey,
   checkVersionAvailable,
   describeObstacle,
   type GatewayFacts,
   getUpgradeOrder,
   listCommonVersions,
   listOutdatedGateways,
-  type Survey,
 } from '#node/host/upgrade/gateway-facts.ts';
 import type { Installation } from '#node/host/upgrade/installer.ts';
 import { UpgradeJob, type UpgradeJobPorts } from '#node/host/upgrade/upgrade-job.ts';
@@ -49,7 +49,7 @@ class FakeGateway {
   }
 }
 
-const surveyOf = (all: readonly FakeGateway[]): Survey => ({
+const surveyOf = (all: readonly FakeGateway[]): ClusterSurvey => ({
   members: all.map(({ name, role, isUp, facts }) => ({
     node: name,
     name,
@@ -91,7 +91,7 @@ function upgrading(t: TestContext, ...all: FakeGateway[]) {
         };
       },
     },
-    survey: async () => surveyOf(all),
+    surveyCluster: async () => surveyOf(all),
     async drain(method) {
       acts.push(`${gateway.name} ${method}`);
       return DONE;

@@ -38,7 +38,7 @@ for (const language of LANGUAGES) {
     const content = buildSenderNotice({
       language,
       subject: 'Results',
-      writtenAt: 'today',
+      sentAt: 'today',
       subjectPasswordProblem: null,
       recipients,
     });

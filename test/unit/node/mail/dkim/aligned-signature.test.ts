@@ -18,8 +18,8 @@ async function resultOf(mail: string, record: string | null = DKIM_RECORD): Prom
   assert.ok(parsed.kind === 'continue');
   const response =
     record === null ? { kind: 'failed', detail: 'timeout' } : { kind: 'ok', records: [[record]] };
-  const fetch = { dnsRecords: async () => response } as unknown as FetchPort;
-  const result = await findAlignedSignature({ octets, entity: parsed.mail }, `bob@${DOMAIN}`, fetch);
+  const fetch = { resolveRecords: async () => response } as unknown as FetchPort;
+  const result = await findAlignedSignature({ octets, entity: parsed.value }, `bob@${DOMAIN}`, fetch);
   return 'fault' in result ? result.fault : result.signingDomain;
 }
 

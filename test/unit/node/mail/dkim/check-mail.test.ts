@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
-import type { ReceivedMail } from '#domain/mail/stages.ts';
+import type { ReceivedMessage } from '#domain/mail/stages.ts';
 import { checkMessageAuthentication } from '#node/mail/dkim/check-mail.ts';
 import type { FetchPort, RecordsResult } from '#node/platform/fetch/port.ts';
 
@@ -12,15 +12,15 @@ function received(
   text: string,
   peerAddress = '198.51.100.7',
   sender: string | null = 'bob@partner.example',
-): ReceivedMail {
+): ReceivedMessage {
   const octets = toOctets(Buffer.from(text));
   const session = { zone: 'outside', listener: 'outside', helo: 'mx.partner.example', peerAddress };
-  const header = { envelope: { sender, recipients: [] }, session } as unknown as ReceivedMail['header'];
+  const header = { envelope: { sender, recipients: [] }, session } as unknown as ReceivedMessage['header'];
   return { header, octets };
 }
 
-const dns = (records: Readonly<Record<string, string>>): Pick<FetchPort, 'dnsRecords'> => ({
-  dnsRecords: async ({ name, type }): Promise<RecordsResult> => {
+const dns = (records: Readonly<Record<string, string>>): Pick<FetchPort, 'resolveRecords'> => ({
+  resolveRecords: async ({ name, type }): Promise<RecordsResult> => {
     const text = type === 'TXT' ? records[name] : undefined;
     return text === undefined ? { kind: 'none', code: 'ENOTFOUND' } : { kind: 'ok', records: [[text]] };
   },
@@ -97,8 +97,8 @@ describe('the authentication check of an incoming message', () => {
   });
 
   it('continues if DNS does not respond, and then adds no seal', async () => {
-    const silent: Pick<FetchPort, 'dnsRecords'> = {
-      dnsRecords: async () => ({ kind: 'timeout', detail: 'no answer' }),
+    const silent: Pick<FetchPort, 'resolveRecords'> = {
+      resolveRecords: async () => ({ kind: 'timeout', detail: 'no answer' }),
     };
     const signed = `DKIM-Signature: v=1; a=rsa-sha256; d=partner.example; s=s; h=from; bh=eA==; b=eA==\r\n${MAIL}`;
     const { words, chain } = await checkMessageAuthentication(received(signed, '8.8.8.8'), HOST, silent);
@@ -108,8 +108,8 @@ describe('the authentication check of an incoming message', () => {
 
   it('limits its DNS queries, however many signatures there are', async () => {
     let asked = 0;
-    const counting: Pick<FetchPort, 'dnsRecords'> = {
-      async dnsRecords() {
+    const counting: Pick<FetchPort, 'resolveRecords'> = {
+      async resolveRecords() {
         asked += 1;
         return { kind: 'none', code: 'ENOTFOUND' };
       },

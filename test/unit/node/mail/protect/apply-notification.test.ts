@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it, mock } from 'node:test';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
-import type { SystemMail } from '#node/mail/protect/notices/system-mail.ts';
+import type { SystemMessage } from '#node/mail/protect/notices/system-mail.ts';
 import { createNotificationHandler } from '#node/mail/protect/webmail/apply-notification.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -20,7 +20,7 @@ async function emailsAfter(account: WebmailAccount | null, ...notes: [string, st
     address === sender ? { settings: { language: 'en' } } : null,
   );
   const webmail = { policy: { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' } };
-  const emails: SystemMail[] = [];
+  const emails: SystemMessage[] = [];
   const handle = createNotificationHandler({
     node: 'gateway-1',
     hostname: 'gateway.example.org',
@@ -30,7 +30,7 @@ async function emailsAfter(account: WebmailAccount | null, ...notes: [string, st
     ledger: memoryLedger(),
     journal: { write() {} },
     keys: { openSealedKey: async ({ box }: { box: Uint8Array }) => box },
-    write: async (mail: SystemMail) => void emails.push(mail),
+    write: async (mail: SystemMessage) => void emails.push(mail),
   } as never);
   for (const [note, item, more] of notes) {
     const metadata = {
@@ -61,7 +61,7 @@ it("tells the sender once that a PDF's files expired unread", async () => {
   const emails = await emailsAfter(null, ['ended', 'm.2', ofPdf('m.1')], ['ended', 'm.1', ofPdf('m.1')]);
   assert.equal(emails.length, 1);
   assert.match(
-    String(Buffer.concat(emails[0]!.pieces('<a@b>'))),
+    String(Buffer.concat(emails[0]!.buildChunks('<a@b>'))),
     /mia@client\.example never opened the attachments/,
   );
 });

@@ -7,7 +7,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { subjectTopicKey } from '#domain/mail/thread-keys.ts';
 import { OVERRIDES } from '#domain/policy/overrides.ts';
-import { MARK } from '#domain/policy/planning/conversation-marks.ts';
+import { CONVERSATION_MARK } from '#domain/policy/planning/conversation-marks.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
@@ -38,7 +38,12 @@ const chosen = (choices: object): RuleSet => ruleSetFromChoices(ruleChoicesSchem
 const HOSPITAL = chosen({ content: ['health'] });
 const ALWAYS = ruleSetTemplate('everything-or-pdf');
 const RULE_SETS = [HOSPITAL, ALWAYS, ruleSetTemplate('where-possible'), chosen({ withoutKey: 'bounce' })];
-const PROTECTED_MARKS = [MARK.encrypted, MARK.encrypted | MARK.subjectHidden, MARK.portal, MARK.visitor];
+const PROTECTED_MARKS = [
+  CONVERSATION_MARK.encrypted,
+  CONVERSATION_MARK.encrypted | CONVERSATION_MARK.subjectHidden,
+  CONVERSATION_MARK.portal,
+  CONVERSATION_MARK.visitor,
+];
 const PROTECTED_TEXT = /Biopsy|positive/;
 
 interface Options {
@@ -60,7 +65,7 @@ async function send(ruleSet: RuleSet, { sender, text }: Sample, options: Options
   const original = text.replaceAll('\n', '\r\n');
   const parsed = parseMail({ header, octets: toOctets(Buffer.from(original)) });
   assert.ok(parsed.kind === 'continue');
-  const policy = { book: compileRuleSet(ruleSet) };
+  const policy = { ruleSet: compileRuleSet(ruleSet) };
   const requestFacts = async (input: object) => {
     const request = input as FactsRequest;
     const isAnswer = request.thread?.referenced.some((key) =>
@@ -71,18 +76,26 @@ async function send(ruleSet: RuleSet, { sender, text }: Sample, options: Options
     return { facts, policy, getPolicy: () => policy };
   };
   const callMain = (() => assert.fail('the main thread is not needed')) as CallMain;
-  const { mail: classified } = await classify(parsed.mail, requestFacts, () => assert.fail('no directory'));
+  const { mail: classified } = await classify(parsed.value, requestFacts, () => assert.fail('no directory'));
   const tls = { level: hasVerifiedTls ? ('dane' as const) : null, cause: '' };
   const recipientFacts = new Map([[to, { ...classified.recipientFacts.get(to)!, tls }]]);
-  const mail = await withContentFindings({ ...classified, recipientFacts }, () => policy.book, callMain);
-  const plans = planMessage(mail, () => policy.book);
+  const mail = await withContentFindings({ ...classified, recipientFacts }, () => policy.ruleSet, callMain);
+  const plans = planMessage(mail, () => policy.ruleSet);
   const {
     end,
     copies: [copy],
   } = plans[0]!;
   if (!copy) return { end, method: end.kind, original, sent: '' };
-  const version = { octets: mail.octets, entity: mail.entity, verdict: NO_PROTECTION, opened: false };
-  const group = { index: 0, pass: 0, copy, version, recipients: [], encryptTo: [to], plannedFor: [to] };
+  const version = { octets: mail.octets, entity: mail.entity, verdict: NO_PROTECTION, isUnwrapped: false };
+  const group = {
+    index: 0,
+    pass: 0,
+    copy,
+    version,
+    recipients: [],
+    encryptTo: [to],
+    originalRecipients: [to],
+  };
   const { octets } = await rewriteVersion(
     group,
     { ...mail, versions: new Map([[to, version]]), plans },
@@ -157,7 +170,7 @@ describe('a read receipt', () => {
     it(`from ${client} stays a report, also for a recipient with a key`, async () => {
       for (const ruleSet of RULE_SETS)
         for (const to of [OUTSIDER, 'bob@partner.example'])
-          for (const marks of [0, MARK.encrypted]) {
+          for (const marks of [0, CONVERSATION_MARK.encrypted]) {
             const { method, sent } = await send(ruleSet, receipt, { to, marks });
             assert.equal(method, null);
             assert.match(sent, /^Content-Type: multipart\/report; report-type=disposition-notification/m);
@@ -174,7 +187,7 @@ it('a rejection in the form of a receipt does not read like one', async () => {
     /^Disposition:.*/m,
     'Disposition: automatic-action/MDN-sent-automatically; deleted',
   );
-  const { sent } = await send(HOSPITAL, { ...receipt, text }, { marks: MARK.portal });
+  const { sent } = await send(HOSPITAL, { ...receipt, text }, { marks: CONVERSATION_MARK.portal });
   assert.match(sent, /^Subject: Message not read\r$.*was rejected, or deleted/ms);
 });
 
@@ -187,7 +200,10 @@ describe('an out-of-office reply', () => {
         assert.ok(sent.includes(AWAY) && sent.includes(SUBJECT), sent);
       }
       assert.ok((await send(ALWAYS, reply)).sent.endsWith(`\r\n\r\n${AWAY}\r\n`));
-      const toPartner = await send(HOSPITAL, reply, { to: 'bob@partner.example', marks: MARK.encrypted });
+      const toPartner = await send(HOSPITAL, reply, {
+        to: 'bob@partner.example',
+        marks: CONVERSATION_MARK.encrypted,
+      });
       assert.equal(toPartner.method, 'smime');
     });
 
@@ -248,7 +264,10 @@ describe('an out-of-office reply', () => {
       passes: [{ actions: [{ do: 'hold' }] }],
     };
     const ruleSet = { ...HOSPITAL, rules: HOSPITAL.rules.toSpliced(-3, 0, review) };
-    assert.equal((await send(ruleSet, sieveReply(AWAY), { marks: MARK.encrypted })).method, 'hold');
+    assert.equal(
+      (await send(ruleSet, sieveReply(AWAY), { marks: CONVERSATION_MARK.encrypted })).method,
+      'hold',
+    );
   });
 });
 
@@ -314,7 +333,10 @@ describe('a journal report', () => {
   it('needs no TLS if the administrator says so, and is encrypted for any other address', async () => {
     const lenient = chosen({ journalArchives: [archive], journalWithoutTls: true });
     const report = { sender: 'journal-ndr@example.org', text };
-    const { method, sent, original } = await send(lenient, report, { to: archive, marks: MARK.portal });
+    const { method, sent, original } = await send(lenient, report, {
+      to: archive,
+      marks: CONVERSATION_MARK.portal,
+    });
     assert.deepEqual([method, sent], [null, original]);
     assert.equal((await send(lenient, report, { to: 'other@archive.example' })).method, 'webmail');
   });

@@ -7,7 +7,7 @@ import type { Protector } from '#node/mail/protect/pipeline/contracts/rewritten-
 import { withCloudSizeLimit } from '#node/mail/protect/pipeline/protect/protect.ts';
 
 const MEGABYTE = 1024 * 1024;
-const done = { pieces: [], sevenBit: true };
+const done = { chunks: [], sevenBit: true };
 const protector: Protector = async () => done;
 const mailOf = (megabytes: number) => ({ octets: { sizeBytes: megabytes * MEGABYTE } }) as MessageVersion;
 const group = {

@@ -28,7 +28,7 @@ async function isTaken(file: Uint8Array | string): Promise<boolean> {
     `Content-Transfer-Encoding: base64\r\n\r\n${Buffer.from(file).toString('base64')}\r\n--x--\r\n`,
   ];
   const made = parseContent(toOctets(Buffer.from(mail.join('')))) ?? assert.fail();
-  const version = { ...made, verdict: NO_PROTECTION, opened: false };
+  const version = { ...made, verdict: NO_PROTECTION, isUnwrapped: false };
   return (await detachKeyFiles(version, from, ask)).removedKeyFiles !== undefined;
 }
 

@@ -61,17 +61,17 @@ function mail(ends: { leave?: string[]; hold?: [string, string][]; back?: string
       ({
         index,
         recipients: [rcpt(name)],
-        plannedFor: [rcpt(name).address],
+        originalRecipients: [rcpt(name).address],
         copy: { deliverTo: rcpt(name).address, untouched: true, protection: { sign: null, encrypt: null } },
         zone: 'outside',
         sevenBit: true,
-        pieces: octets.chunks(),
+        chunks: octets.chunks(),
       }) as unknown as OutgoingMail,
   );
   const whole = {
     header,
     octets,
-    entity: parsed.mail,
+    entity: parsed.value,
     facts: { zone: 'inside', subject: '' },
     recipientFacts: new Map(),
     outgoing,
@@ -114,7 +114,7 @@ describe('recipients who share a queue entry', () => {
     const shared = {
       ...b,
       recipients: [...b.recipients, ...c.recipients],
-      plannedFor: [...b.plannedFor, ...c.plannedFor],
+      originalRecipients: [...b.originalRecipients, ...c.originalRecipients],
     };
     const plans = [b, c].map(({ copy }) => ({
       recipient: copy.deliverTo,
@@ -199,11 +199,11 @@ describe('a message whose attachments go to webmail', () => {
   const split = (): ProtectedMail => {
     const whole = mail({ leave: ['mia', 'mia'] });
     const [text, mailboxCopy] = whole.outgoing as [OutgoingMail, OutgoingMail];
-    const mailbox = { servers: ['dmz'], delivery: { record: {} }, headerBytes: 0, announcement: null };
+    const mailbox = { servers: ['dmz'], delivery: { record: {} }, headerBytes: 0, notification: null };
     return {
       ...whole,
       outgoing: [
-        { ...text, follows: 1 },
+        { ...text, mailboxCopyIndex: 1 },
         { ...mailboxCopy, mailbox },
       ],
     };
@@ -230,6 +230,6 @@ describe('a message whose attachments go to webmail', () => {
     const [next, ...others] = await run(([mailboxCopy]) => [mailboxCopy?.header.queueId ?? '']);
     assert.equal(others.length, 0);
     assert.equal(next?.header.webmail, undefined);
-    assert.match(Buffer.concat([...(next?.pieces ?? [])]).toString(), /hello/);
+    assert.match(Buffer.concat([...(next?.chunks ?? [])]).toString(), /hello/);
   });
 });

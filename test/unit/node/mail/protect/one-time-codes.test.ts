@@ -34,7 +34,7 @@ it('accepts a code once, even if it is entered concurrently, and does not record
   const ports = gateway();
   const code = await issue(ports);
   const results = await concurrently(3, () => verifyCode(ports, 'mia', code));
-  assert.deepEqual(results.sort(), ['expired', 'expired', 'right']);
+  assert.deepEqual(results.sort(), ['correct', 'expired', 'expired']);
   const recorded = [...ports.ledger.events].flatMap(([stream, events]) => [
     stream,
     ...events.map(({ payload }) => Buffer.from(payload).toString()),
@@ -66,5 +66,5 @@ it("refuses a portal code once the recipient's number has been replaced", async 
   number = '+41780000000';
   assert.equal(await verifySignInCode(deps, link, 'sms', code), 'expired');
   await sendSignInCode(deps, link, 'sms', 'en');
-  assert.equal(await verifySignInCode(deps, link, 'sms', code), 'right');
+  assert.equal(await verifySignInCode(deps, link, 'sms', code), 'correct');
 });

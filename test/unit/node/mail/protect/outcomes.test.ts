@@ -15,7 +15,7 @@ import {
 const BOB = 'bob@client.example';
 const ARCHIVE = 'archive@example.org';
 const newHeader = () => ({ outcomeKey: randomBytes(32).toString('base64') });
-const notice = (queueId, text) => ({ header: { queueId, kind: 'notice' }, pieces: [Buffer.from(text)] });
+const notice = (queueId, text) => ({ header: { queueId, kind: 'notice' }, chunks: [Buffer.from(text)] });
 
 /** `copies` maps each queue id to its address. */
 function outcome(copies, { encrypt = 'smime', header = {}, ...rest } = {}) {
@@ -83,8 +83,8 @@ describe('notices', () => {
       report({ ...decided, markers: [...markers, ...sealOutcome(header, outcome({ own: BOB }))] }),
       notices,
     );
-    assert.deepEqual(report({ type: 'gone', queueId: 'alert' }), [notices[0]]);
-    report({ type: 'gone', queueId: 'password' });
+    assert.deepEqual(report({ type: 'dequeued', queueId: 'alert' }), [notices[0]]);
+    report({ type: 'dequeued', queueId: 'password' });
     assert.deepEqual(extractNotices(atHolder.left), []);
   });
 });

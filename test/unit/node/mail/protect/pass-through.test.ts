@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { MARK } from '#domain/policy/planning/conversation-marks.ts';
+import { CONVERSATION_MARK } from '#domain/policy/planning/conversation-marks.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
@@ -44,13 +44,13 @@ async function bypassReason(ruleSet: RuleSet, text: string, conversationMarks = 
   } as unknown as SpoolHeader;
   const parsed = parseMail({ header, octets: toOctets(Buffer.from(text.replaceAll('\n', '\r\n'))) });
   assert.ok(parsed.kind === 'continue');
-  const policy = { book: compileRuleSet(ruleSet) };
+  const policy = { ruleSet: compileRuleSet(ruleSet) };
   const requestFacts = async (request: object) => ({
     facts: { ...factsAbout(request as FactsRequest), conversationMarks },
     policy,
     getPolicy: () => policy,
   });
-  const context = await classify(parsed.mail, requestFacts, () => assert.fail('no directory'));
+  const context = await classify(parsed.value, requestFacts, () => assert.fail('no directory'));
   const queued: unknown[] = [];
   const ports = {
     progressEntries: new Map(),
@@ -78,11 +78,14 @@ it('leaves them to the rules if the rule set strips automatic messages', async (
 
 it('leaves an automatic message in a protected conversation to the rules of any rule set', async () => {
   for (const ruleSet of [WITHOUT_OPTION, STRIPPING])
-    for (const marks of [MARK.encrypted, MARK.portal, MARK.visitor])
+    for (const marks of [CONVERSATION_MARK.encrypted, CONVERSATION_MARK.portal, CONVERSATION_MARK.visitor])
       for (const text of [AUTOMATIC_REPLY, DELIVERY_REPORT])
         assert.equal(await bypassReason(ruleSet, text, marks), null, `marks ${marks}: ${text}`);
 });
 
 it('still relays the journal report of a protected conversation by default', async () => {
-  assert.equal(await bypassReason(WITHOUT_OPTION, JOURNAL_REPORT, MARK.encrypted), 'a journal report');
+  assert.equal(
+    await bypassReason(WITHOUT_OPTION, JOURNAL_REPORT, CONVERSATION_MARK.encrypted),
+    'a journal report',
+  );
 });

@@ -34,7 +34,7 @@ async function isWrittenAtOnce(text: string, filesLink?: string): Promise<boolea
   const copy = { protection: { encrypt: 'pdf', sign: null }, headerEdits: [], keys: [] };
   const protect = createPdfProtector(mail as never, { pdfPolicy: {} } as never, ports as never, {} as never);
   const result = await protect(version as never, { encryptTo: [RECIPIENT], copy, filesLink } as never, []);
-  assert.ok('pieces' in result);
+  assert.ok('chunks' in result);
   return isWritten;
 }
 

@@ -7,7 +7,9 @@ import { indexRecipientResults } from '#node/mail/protect/pipeline/contracts/rep
 describe("a recipient's outcome", () => {
   it('is the first quarantine or bounce, and each copy once, in order', () => {
     const copies = [['a', 'b', 'a'], ['b'], ['a']];
-    const outgoing = copies.map((plannedFor, index) => ({ index, plannedFor }) as unknown as OutgoingMail);
+    const outgoing = copies.map(
+      (originalRecipients, index) => ({ index, originalRecipients }) as unknown as OutgoingMail,
+    );
     const quarantined = ['first', 'second'].map((reason) => ({
       recipient: { address: 'c' },
       reason,

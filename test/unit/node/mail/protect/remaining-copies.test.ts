@@ -5,7 +5,7 @@ import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import { unsentCopies } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
 
 const copy = (queueId: string, followedBy?: OutgoingCopy[]): OutgoingCopy =>
-  ({ header: { queueId }, pieces: [], ...(followedBy && { followedBy }) }) as unknown as OutgoingCopy;
+  ({ header: { queueId }, chunks: [], ...(followedBy && { followedBy }) }) as unknown as OutgoingCopy;
 const notification = copy('told');
 const copies = [copy('one', [notification]), copy('two', [notification]), copy('notice')];
 const idsOf = (...left: string[]): string[] =>

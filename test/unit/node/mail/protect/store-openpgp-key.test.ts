@@ -5,7 +5,7 @@ import pino from 'pino';
 import type { PartnerKeyDetails } from '#domain/pki/keys/partner-key.ts';
 import { createOpenPgpKeyImporter } from '#node/mail/protect/key-learning/store-openpgp-key.ts';
 import type { Fact } from '#node/mail/protect/outbox/outbox.ts';
-import type { SentKey } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import type { ReceivedOpenPgpKey } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { recorded, type TestEvent } from '#test/support/projections/history.ts';
 
@@ -23,7 +23,7 @@ const known = (fingerprint: string, address = bob, atMs = 1000): TestEvent => ({
   atMs,
   event: { type: 'PartnerKeyImported', fingerprint, origin: 'mail', ...facts(address), at: atMs },
 });
-const sent = (change: Partial<SentKey> = {}): SentKey => ({
+const sent = (change: Partial<ReceivedOpenPgpKey> = {}): ReceivedOpenPgpKey => ({
   address: bob,
   fingerprint: 'b0b',
   origin: 'autocrypt',
@@ -31,13 +31,13 @@ const sent = (change: Partial<SentKey> = {}): SentKey => ({
   sentAtMs: 2000,
   facts: facts(),
   revoked: false,
-  mail: { spoolId: 's', messageId: null },
+  messageRef: { spoolId: 's', messageId: null },
   ...change,
 });
 
-const keptOf = (key: SentKey, ...history: TestEvent[]): string[] => keptOfAll([key], ...history);
+const keptOf = (key: ReceivedOpenPgpKey, ...history: TestEvent[]): string[] => keptOfAll([key], ...history);
 
-function keptOfAll(keys: readonly SentKey[], ...history: TestEvent[]): string[] {
+function keptOfAll(keys: readonly ReceivedOpenPgpKey[], ...history: TestEvent[]): string[] {
   const models = new ReadModels();
   for (const event of recorded(...history)) models.apply(event);
   const kept: string[] = [];
@@ -75,7 +75,7 @@ describe('a key received in a message', () => {
   });
 
   it('is updated at most once a day and only if trusted, but a revocation is always recorded', () => {
-    const copy = (publicKey: string): SentKey => sent({ facts: { ...facts(), publicKey } });
+    const copy = (publicKey: string): ReceivedOpenPgpKey => sent({ facts: { ...facts(), publicKey } });
     const trusted: TestEvent = { openpgp: 'b0b', atMs: 1000, event: { type: 'PartnerKeyTrusted', at: 1000 } };
     assert.deepEqual(keptOfAll([copy('AAAB'), copy('AAAC')], known('b0b')), []);
     assert.equal(keptOfAll([copy('AAAB'), copy('AAAC')], known('b0b'), trusted).length, 1);

@@ -19,7 +19,7 @@ function invitation(attempt: number) {
   const then = [{ header: header('invitation', 'mail'), mail: btoa('Welcome') }];
   return ['first', 'second'].map((server) => ({
     header: { ...header(`${server}-${attempt}`, 'notice'), then },
-    pieces: [Buffer.from(server)],
+    chunks: [Buffer.from(server)],
   }));
 }
 

@@ -55,7 +55,7 @@ test('an announcement is reported again only if it contains something new', asyn
     certificate: 'ab',
     signedAtMs: 1,
     replyCertificate: null,
-    mail: { spoolId: 'a', messageId: null },
+    messageRef: { spoolId: 'a', messageId: null },
   };
   await announceSigner(ask, announced);
   await announceSigner(ask, { ...announced, signedAtMs: 2 });
@@ -71,6 +71,6 @@ test('an announcement is reported again only if it contains something new', asyn
     replyCertificate: { certificate: Buffer.from('encryption'), others: [] },
   };
   await announceSigner(ask, eve);
-  await announceSigner(ask, { ...eve, mail: { spoolId: 'b', messageId: null } });
+  await announceSigner(ask, { ...eve, messageRef: { spoolId: 'b', messageId: null } });
   assert.equal(count(), 5);
 });

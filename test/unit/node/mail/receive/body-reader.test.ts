@@ -25,7 +25,7 @@ function read(chunks: readonly string[]): Read {
   const pieces: Uint8Array[] = [];
   for (const [i, chunk] of chunks.entries()) {
     const octets = Buffer.from(chunk, 'latin1');
-    const { pieces: found, end } = reader.read(octets);
+    const { chunks: found, end } = reader.read(octets);
     pieces.push(...found);
     if (end !== -1) {
       const rest = octets.toString('latin1', end) + chunks.slice(i + 1).join('');
@@ -84,7 +84,7 @@ describe('the message body reader', () => {
           reader.read(Buffer.from(part, 'latin1')),
         );
         reader.finish();
-        assert.equal(Buffer.concat(parts.flatMap(({ pieces }) => pieces)).toString('latin1'), whole);
+        assert.equal(Buffer.concat(parts.flatMap(({ chunks }) => chunks)).toString('latin1'), whole);
         assert.equal(reader.hasBareLineEnd, /\r(?!\n)|(?<!\r)\n/.test(whole));
       }),
       { numRuns: 2000, seed: 20261123 },

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Envelope } from '#domain/formats/smtp/envelope.ts';
-import { type ContentFacts, planTransmission } from '#node/mail/smtp-client/transmission.ts';
+import { type ContentInfo, planTransmission } from '#node/mail/smtp-client/transmission.ts';
 
 const OLD_SERVER = {
   dsn: false,
@@ -13,7 +13,7 @@ const OLD_SERVER = {
   sizeBytesMax: 0,
 };
 
-function sent(to: string, header: Partial<ContentFacts>, offer = OLD_SERVER) {
+function sent(to: string, header: Partial<ContentInfo>, offer = OLD_SERVER) {
   const envelope = { sender: 'alice@example.org', recipients: [{ address: to }], smtpUtf8: true, dsn: {} };
   const content = {
     sizeBytes: 100,

@@ -12,7 +12,7 @@ import { settingsSchema } from '#node/platform/config/settings.ts';
 function lookup(send: object = {}) {
   const asked: string[] = [];
   const fetch: DomainTlsPorts['fetch'] = {
-    async secureRecords({ name, type }) {
+    async resolveSecureRecords({ name, type }) {
       asked.push(name);
       if (name.includes('servfail')) return { kind: 'failed', detail: 'SERVFAIL' };
       const exchange = name.startsWith('moved') ? 'mx.elsewhere.example' : 'mx.host.example';

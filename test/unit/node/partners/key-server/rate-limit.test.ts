@@ -37,11 +37,11 @@ describe('a key request', () => {
 
   it('is rejected for a client that guesses addresses, whether or not the key exists', async () => {
     const { lookUp, clock } = asked();
-    assert.deepEqual(await kinds(lookUp, 300, none), { nothing: 100, 'too-many': 200 });
-    assert.deepEqual(await lookUp('192.0.2.1', found), { kind: 'too-many', waitMs: 60_000 });
-    assert.deepEqual(await kinds(lookUp, 1, none, '192.0.2.2'), { nothing: 1 });
+    assert.deepEqual(await kinds(lookUp, 300, none), { 'not-found': 100, 'rate-limited': 200 });
+    assert.deepEqual(await lookUp('192.0.2.1', found), { kind: 'rate-limited', waitMs: 60_000 });
+    assert.deepEqual(await kinds(lookUp, 1, none, '192.0.2.2'), { 'not-found': 1 });
     clock.ms += 60_000;
-    assert.deepEqual(await kinds(lookUp, 2, none), { nothing: 1, 'too-many': 1 });
+    assert.deepEqual(await kinds(lookUp, 2, none), { 'not-found': 1, 'rate-limited': 1 });
   });
 
   it('for a kind of key that a user lacks does not count as a guess, and reveals nothing either', async () => {
@@ -49,22 +49,22 @@ describe('a key request', () => {
     const findUser = async () => ({ openPgp: null });
     for (let i = 0; i < 200; i++) {
       const answer = await lookUp('192.0.2.1', findUser, ({ openPgp }) => openPgp);
-      assert.deepEqual(answer, { kind: 'nothing' });
+      assert.deepEqual(answer, { kind: 'not-found' });
     }
     assert.deepEqual(waited, Array(200).fill(50));
-    assert.deepEqual(await kinds(lookUp, 1, none), { nothing: 1 });
+    assert.deepEqual(await kinds(lookUp, 1, none), { 'not-found': 1 });
   });
 
   it('is counted per IPv6 network, because one client has a whole network', async () => {
     const { lookUp } = asked();
-    assert.deepEqual(await kinds(lookUp, 100, none, '2001:db8:1:2::1'), { nothing: 100 });
-    assert.deepEqual(await kinds(lookUp, 1, none, '2001:db8:1:2::2'), { 'too-many': 1 });
+    assert.deepEqual(await kinds(lookUp, 100, none, '2001:db8:1:2::1'), { 'not-found': 100 });
+    assert.deepEqual(await kinds(lookUp, 1, none, '2001:db8:1:2::2'), { 'rate-limited': 1 });
   });
 
   it('is rejected briefly when the global limit is exceeded', async () => {
     const { lookUp, clock } = asked();
     for (let client = 0; client < 20; client++) await kinds(lookUp, 50, found, `192.0.2.${client}`);
-    assert.deepEqual(await lookUp('198.51.100.1', found), { kind: 'too-many', waitMs: 10 });
+    assert.deepEqual(await lookUp('198.51.100.1', found), { kind: 'rate-limited', waitMs: 10 });
     clock.ms += 10;
     assert.deepEqual(await lookUp('198.51.100.1', found), { kind: 'found', value: 'key' });
   });
@@ -84,6 +84,6 @@ describe('a key request', () => {
     const { lookUp } = asked();
     const away = async (): Promise<null> => Promise.reject(new Error('away'));
     assert.deepEqual(await kinds(lookUp, 100, away), { unavailable: 100 });
-    assert.deepEqual(await kinds(lookUp, 100, none), { nothing: 100 });
+    assert.deepEqual(await kinds(lookUp, 100, none), { 'not-found': 100 });
   });
 });

@@ -35,7 +35,7 @@ function mailOf(changes: Partial<HeaderFields>, message: string, files: readonly
   const octets = toOctets(Buffer.concat(parts));
   const parsed = parseMime(octets);
   assert.equal(parsed.kind, 'continue');
-  return { octets, entity: parsed.kind === 'continue' ? parsed.mail : assert.fail() };
+  return { octets, entity: parsed.kind === 'continue' ? parsed.value : assert.fail() };
 }
 
 describe('the message built for a reply', () => {

@@ -211,7 +211,7 @@ describe('a message sealed by a session', () => {
       limits: () => limits,
       log: pino({ level: 'silent' }),
     };
-    calls = createSubmissionReceiver(ports)({ mailbox, folder: session, keepDays: 90, network: 'n' });
+    calls = createSubmissionReceiver(ports)({ mailbox, folder: session, retentionDays: 90, network: 'n' });
   });
   after(async () => {
     await store.close();

@@ -9,7 +9,7 @@ const logo = { contentType: { value: 'image/png' } } as MimeEntity;
 const clean = (html: string, showsInternet = false): SanitisedHtml =>
   sanitiseHtml(html, {
     showsRemoteImages: showsInternet,
-    resolvePicture: (source) => (source === 'cid:logo' ? logo : undefined),
+    resolveImage: (source) => (source === 'cid:logo' ? logo : undefined),
   });
 const textOf = ({ pieces }: SanitisedHtml): string =>
   pieces.map((piece) => (typeof piece === 'string' ? piece : 'PICTURE')).join('');
@@ -81,7 +81,7 @@ describe('the HTML of a message', () => {
     const html = '<img src="cid:logo" alt="Logo"><img src="http://example.com/a.png" alt="Harbour">';
     const blocked = clean(html);
     assert.match(textOf(blocked), /<img src="PICTURE" alt="Logo"><i>\[<bdi>Harbour<\/bdi>\]<\/i>/);
-    assert.ok(blocked.hasBlockedImages && blocked.pictures.has(logo));
+    assert.ok(blocked.hasBlockedImages && blocked.images.has(logo));
     const shown = clean(html, true);
     assert.match(textOf(shown), /src="https:\/\/example\.com\/a\.png"/);
     assert.ok(!shown.hasBlockedImages);

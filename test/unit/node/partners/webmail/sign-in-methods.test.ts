@@ -6,7 +6,7 @@ import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import { deriveSignInKeys } from '#node/formats/crypto/sign-in-keys.ts';
 import { buildMessageAccess } from '#node/mail/protect/pipeline/protect/mailbox-access.ts';
 import { Keyring } from '#node/partners/webmail/mailbox/keyring.ts';
-import { isAuthenticGrant, openCard } from '#node/partners/webmail/protocol/message-link.ts';
+import { decryptLinkPayload, isAuthenticGrant } from '#node/partners/webmail/protocol/message-link.ts';
 import { type ItemRow, mergeItemRows } from '#node/partners/webmail/store/mailbox-rows.ts';
 import {
   exportRawPublicKey,
@@ -67,8 +67,8 @@ describe('a message', () => {
     const { token = '', fields } = deliver(['sms']);
     assert.equal(deliver(['sms']).token, token);
     const sealed = fields.link?.card ?? '';
-    assert.equal(openCard(sealed, 'A'.repeat(20)), null);
-    const { grant } = openCard(sealed, token) ?? assert.fail();
+    assert.equal(decryptLinkPayload(sealed, 'A'.repeat(20)), null);
+    const { grant } = decryptLinkPayload(sealed, token) ?? assert.fail();
     assert.ok(isAuthenticGrant(linkKey, grant));
     const changes = [
       { signIn: ['email' as const] },
@@ -98,7 +98,7 @@ it('what a user writes is no weaker than her sign-in or the message that it quot
     [['password', 'sms'], ['sms'], ['sms']],
   ];
   for (const [proved, original, expected] of cases) {
-    const { signIn, publicKey } = sessionWith(...proved).getSealing(original);
+    const { signIn, publicKey } = sessionWith(...proved).getSealingOptions(original);
     assert.deepEqual(signIn, expected);
     assert.equal(readersOf(publicKey).at(-1), expected.at(-1));
   }

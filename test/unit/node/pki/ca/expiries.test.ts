@@ -8,7 +8,7 @@ import { describe, it } from 'node:test';
 import {
   type ExpiryRow,
   isAutoRenewed,
-  isRoutine,
+  isRoutineCrlExpiry,
   listExpiries,
   summarizeExpiring,
 } from '#node/pki/ca/expiries.ts';
@@ -36,9 +36,9 @@ function endings(...testEvents: TestEvent[]) {
 
 describe('the list of upcoming expiries', () => {
   it('treats a CRL as routine until its renewal is overdue', () => {
-    assert.equal(isRoutine({ what: 'own-list', endsAtMs: NOW + 5 * DAY }, NOW), true);
-    assert.equal(isRoutine({ what: 'own-list', endsAtMs: NOW + DAY }, NOW), false);
-    assert.equal(isRoutine({ what: 'server-file', endsAtMs: NOW + 20 * DAY }, NOW), false);
+    assert.equal(isRoutineCrlExpiry({ what: 'own-list', endsAtMs: NOW + 5 * DAY }, NOW), true);
+    assert.equal(isRoutineCrlExpiry({ what: 'own-list', endsAtMs: NOW + DAY }, NOW), false);
+    assert.equal(isRoutineCrlExpiry({ what: 'server-file', endsAtMs: NOW + 20 * DAY }, NOW), false);
   });
 
   it('tells what the gateway renews from what needs an operator', () => {
@@ -82,7 +82,7 @@ describe('the list of upcoming expiries', () => {
       facts: { sha256, subject: sha256, ...until(50) },
       crl: { nextUpdate: NOW + DAY },
     });
-    t.mock.method(models.authorities, 'authorities', () => ['revoked', 'known'].map(authority));
+    t.mock.method(models.cas, 'listActive', () => ['revoked', 'known'].map(authority));
     t.mock.method(models.certificates, 'get', (status: string) => ({ status }));
     const root = '/no-such-data-folder';
     const rows = listExpiries(

@@ -11,7 +11,7 @@ const EMPTY = { kind: 'ok', validated: false, records: [] } as const;
 async function resultFor(subdomains: DnsResult): Promise<string> {
   const fetch = {
     lookUpDns: async ({ name }) => (name === DOMAIN ? EMPTY : subdomains),
-    dnsRecords: async () => ({ kind: 'none', code: 'ENODATA' }),
+    resolveRecords: async () => ({ kind: 'none', code: 'ENODATA' }),
   } satisfies Partial<FetchPort> as unknown as FetchPort;
   return (await lookUpDomain({ fetch, nowMs: () => 0 }, DOMAIN)).dnssec.kind;
 }

@@ -87,7 +87,7 @@ describe('a key server', () => {
     stage.answer = async () => has('key');
     const answers = await Promise.all([1, 2, 3].map(() => found.query('Server', bob, 1000)));
     assert.equal(stage.asked, 1);
-    assert.ok(answers.every(({ kind }) => kind === 'answered'));
+    assert.ok(answers.every(({ kind }) => kind === 'success'));
   });
 
   it('that fails gets no requests for a minute, and every lookup reports the failure', async () => {
@@ -102,7 +102,7 @@ describe('a key server', () => {
     assert.equal(stage.asked, 1);
     stage.nowMs += 60_000;
     stage.answer = async () => has('key');
-    assert.equal((await found.query('Server', bob, 1000)).kind, 'answered');
+    assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
   });
 
   it('that limits the rate is queried again as Retry-After says, within an hour', async () => {
@@ -120,7 +120,7 @@ describe('a key server', () => {
         assert.equal((await found.query('Server', address, 1000)).kind, 'unavailable');
       stage.nowMs += 1000;
       for (const address of [bob, 'ann@other.example'])
-        assert.equal((await found.query('Server', address, 1000)).kind, 'answered');
+        assert.equal((await found.query('Server', address, 1000)).kind, 'success');
       assert.equal(stage.asked, 3);
     }
   });
@@ -142,7 +142,7 @@ describe('a key server', () => {
     const { stage, found } = searched();
     stage.answer = async () => (stage.url.includes('bob') ? { ...nothing, status: 500 } : has('key'));
     assert.equal((await found.query('Server', bob, 1000)).kind, 'unavailable');
-    assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'answered');
+    assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'success');
   });
 
   it('of one partner being down does not affect those of others', async () => {
@@ -151,7 +151,7 @@ describe('a key server', () => {
     await found.query('Server', bob, 1000);
     stage.answer = async () => nothing;
     assert.equal((await found.query('Server', 'ben@partner.example', 1000)).kind, 'unavailable');
-    assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'answered');
+    assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'success');
   });
 
   it('has its result cached until the key is recorded, however often the message is retried', async () => {
@@ -159,7 +159,7 @@ describe('a key server', () => {
     stage.answer = async () => has('key');
     for (const attempt of [1, 2]) {
       assert.deepEqual(found.listDueSources(bob, methods), ['Server'], `attempt ${attempt}`);
-      assert.equal((await found.query('Server', bob, 1000)).kind, 'answered');
+      assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
     }
     found.markUsed('Server', bob);
     assert.deepEqual(found.listDueSources(bob, methods), []);
@@ -176,7 +176,7 @@ describe('a key server', () => {
     assert.equal((await found.query('Server', bob, 1)).kind, 'unavailable');
     answer(has('key'));
     assert.deepEqual(found.listDueSources(bob, methods), ['Server']);
-    assert.equal((await found.query('Server', bob, 1000)).kind, 'answered');
+    assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
     assert.equal(stage.asked, 1);
   });
 });
@@ -192,7 +192,7 @@ it('a slow key server may finish its response, and gets no further requests mean
   assert.equal(await hasNewKeys, false);
   assert.equal((await found.query('Server', 'ann@other.example', 1000)).kind, 'unavailable');
   slow.resolve(has('key'));
-  assert.equal((await found.query('Server', bob, 1000)).kind, 'answered');
+  assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
   assert.equal(stage.asked, 1);
 });
 
@@ -210,9 +210,9 @@ it('an unexpected result is an outage at a Web Key Directory that has served a k
     for (const address of [bob, 'jo@control.example']) await lookUp(address);
     stage.answer = async () => (/roots|control/.test(stage.url) ? nothing : result);
     assert.equal(await lookUp('ben@partner.example'), 'unavailable');
-    assert.equal(await lookUp('ann@other.example'), 'answered');
+    assert.equal(await lookUp('ann@other.example'), 'success');
     stage.nowMs += 30 * 24 * HOUR;
-    assert.equal(await lookUp('ben@partner.example'), 'answered');
+    assert.equal(await lookUp('ben@partner.example'), 'success');
   }
 });
 
@@ -223,8 +223,7 @@ it('a closed port is a failure while web servers that used to respond refuse too
   stage.answer = async () => REFUSED;
   assert.deepEqual([await lookUp('third'), await alerts()], ['unavailable', 1]);
   stage.answer = async () => (stage.url.includes('no-web') ? REFUSED : nothing);
-  for (let n = 0; n < 12; n++)
-    assert.deepEqual([await lookUp(`no-web${n}`), await alerts()], ['answered', 0]);
+  for (let n = 0; n < 12; n++) assert.deepEqual([await lookUp(`no-web${n}`), await alerts()], ['success', 0]);
 });
 
 describe('a closed port, on a gateway that has never reached a web server', () => {
@@ -245,7 +244,7 @@ describe('a closed port, on a gateway that has never reached a web server', () =
       stage.answer = async () => (stage.url === 'https://roots.example/' ? response : REFUSED);
       for (let n = 1; n <= firstFailure; n++) {
         const { kind } = await found.query('Server', `jo@partner${n}.example`, 1000);
-        assert.equal(kind, n < firstFailure ? 'answered' : 'unavailable');
+        assert.equal(kind, n < firstFailure ? 'success' : 'unavailable');
         assert.equal(await alerts(), 1);
       }
     });
@@ -254,7 +253,7 @@ describe('a closed port, on a gateway that has never reached a web server', () =
 
 it('the home page means no key at a directory that serves its policy file, but an error page does not', async () => {
   for (const [page, kind] of [
-    ['<html>Welcome', 'answered'],
+    ['<html>Welcome', 'success'],
     ['<html>Database error', 'unavailable'],
   ] as const) {
     const { stage, found } = searched('wkd');
@@ -276,7 +275,7 @@ it('an error text or a damaged key is a failed lookup at every attempt', async (
       keySources: () => ({ sources: found.listDueSources(bob, methods), waitMs: 60_000 }),
       queryKeySource: () => found.query('Server', bob, 60_000),
       openPgpSigners: () => ({ keys: [] }),
-      foundKeys({ problem }) {
+      recordFoundKeys({ problem }) {
         found.markUsed('Server', bob, problem);
         return { availableMethods: [] };
       },
@@ -301,7 +300,7 @@ it('a failed OPENPGPKEY query is a failed lookup although SMIMEA has a record', 
   const answers: Record<string, () => unknown> = {
     keySources: () => ({ sources: found.listDueSources(bob, methods), waitMs: 60_000 }),
     queryKeySource: () => found.query('Server', bob, 60_000),
-    foundKeys() {
+    recordFoundKeys() {
       found.markUsed('Server', bob);
       return { availableMethods: [] };
     },
@@ -355,7 +354,7 @@ describe('a key in use', () => {
     for (const id of [fingerprint, 'cd'.repeat(20)]) assert.deepEqual(await found.refresh(id, [bob]), []);
     assert.equal(stage.asked, 1);
     stage.answer = async () => has('key');
-    assert.equal((await found.query('Server', bob, 1000)).kind, 'answered');
+    assert.equal((await found.query('Server', bob, 1000)).kind, 'success');
     stage.nowMs += 60_000;
     assert.equal((await found.refresh(fingerprint, [bob])).length, 1);
   });

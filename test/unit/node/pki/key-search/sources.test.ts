@@ -42,26 +42,26 @@ describe('a Web Key Directory', () => {
   it('is queried at its subdomain, and nowhere else if that exists', async () => {
     const { asked, answer } = await ask(wkd, {}, 'Joe.Doe@example.org');
     assert.deepEqual(asked, [`https://openpgpkey.example.org/.well-known/openpgpkey/example.org/hu/${name}`]);
-    assert.deepEqual(answer, { kind: 'answered', found: { certificates: [], openPgp: [] } });
+    assert.deepEqual(answer, { kind: 'success', found: { certificates: [], openPgp: [] } });
   });
 
   it('is queried at the domain itself if the subdomain does not exist', async () => {
     const answers = { 'https://openpgpkey.': noName, 'https://example.org/': key };
     const { asked, answer } = await ask(wkd, answers, 'Joe.Doe@example.org');
     assert.equal(asked[1], `https://example.org/.well-known/openpgpkey/hu/${name}`);
-    assert.deepEqual(answer, { kind: 'answered', found: { certificates: [], openPgp: [key] } });
+    assert.deepEqual(answer, { kind: 'success', found: { certificates: [], openPgp: [key] } });
   });
 
   it('is down if its own host name refuses the connection, unless that comes from a wildcard', async () => {
     const refused = { kind: 'failed', detail: 'refused', code: 'ECONNREFUSED' } as const;
     const own = await ask(wkd, { 'https://openpgpkey.': refused, 'https://': noName }, 'joe@example.org');
     const wildcard = await ask(wkd, { 'https://': refused }, 'joe@example.org');
-    assert.deepEqual([own.answer.kind, wildcard.answer.kind], ['unavailable', 'answered']);
+    assert.deepEqual([own.answer.kind, wildcard.answer.kind], ['unavailable', 'success']);
   });
 
   it('that does not exist is not a failure', async () => {
     const { answer } = await ask(wkd, { 'https://': noName }, 'joe@example.org');
-    assert.equal(answer.kind, 'answered');
+    assert.equal(answer.kind, 'success');
   });
 });
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
@@ -16,7 +16,7 @@ it('includes the issuer that signed it, not another with the same name', () => {
   const models = new ReadModels();
   const authorities = [imposter, issuing, root].map(({ certificate }) =>
     certificateImported(certificate.sha256, {
-      ...toCertificateFacts(certificate, null),
+      ...toCertificateDetails(certificate, null),
       der: toBase64Url(certificate.der),
     }),
   );

@@ -1,7 +1,7 @@
 /** The mailbox for a PDF password is the same on every gateway, differs per password, and opens only with that password. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { openWithPassword } from '#node/formats/crypto/password-lock.ts';
+import { decryptWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { PdfMailboxes } from '#node/pki/keys/process/pdf-passwords.ts';
 import { exportRawPublicKey, importBoxPrivateKey } from '#node/storage/spool/sealed-box.ts';
 
@@ -28,9 +28,9 @@ describe('the mailbox of a PDF password', () => {
     assert.equal(first.name, second.name);
     assert.match(first.name, /^[0-9a-f]{32}$/);
     assert.deepEqual(first.publicKey, second.publicKey);
-    const key = await openWithPassword('12341', first.lock);
+    const key = await decryptWithPassword('12341', first.lock);
     assert.deepEqual(key && exportRawPublicKey(importBoxPrivateKey(key)), first.publicKey);
-    assert.equal(await openWithPassword('12342', first.lock), null);
+    assert.equal(await decryptWithPassword('12342', first.lock), null);
   });
 
   it('differs for the next password, and for an external user who was erased and has returned', async () => {

@@ -30,7 +30,7 @@ let nowMs = NOW;
 const clock = (): number => nowMs;
 const nobody = async () => ({ kind: 'failed', detail: 'no network' }) as const;
 const ports = {
-  authorities: new KnownCas(),
+  knownCas: new KnownCas(),
   local: createLocalCrls(folder, pino({ level: 'silent' }), clock),
   crls: createCrlCache({ get: nobody }, NO_FOLDER, clock),
   responders: createOcspClient({ exchange: nobody }, clock),

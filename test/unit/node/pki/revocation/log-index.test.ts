@@ -66,10 +66,10 @@ describe('the index of the log', () => {
   for (const [how, knowledge] of Object.entries({ followed: ofHistory(), restored: restored(ofHistory()) })) {
     it(`reports which of the gateway's certificates are revoked: ${how}`, () => {
       const status = (certificate: typeof ann) =>
-        knowledge.authorities.getStatus(certificate, ca.certificate, NOW);
+        knowledge.knownCas.getStatus(certificate, ca.certificate, NOW);
       assert.equal(status(ann)?.kind, 'good');
       assert.deepEqual(status(ben), { kind: 'revoked', atMs: NOW, reason: 'superseded' });
-      assert.equal(knowledge.authorities.getStatus(ann, root().certificate, NOW), null);
+      assert.equal(knowledge.knownCas.getStatus(ann, root().certificate, NOW), null);
     });
     it(`finds each certificate by its serial number: ${how}`, () => {
       for (let i = 0; i < PARTNERS; i++) {

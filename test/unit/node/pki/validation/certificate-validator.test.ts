@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { selectEncryptionCertificate } from '#node/pki/keyring/encryption-keys.ts';
 import { createIssuerCache } from '#node/pki/revocation/issuer-cache.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
@@ -28,7 +28,7 @@ for (const type of ['CertificateDistrusted', 'CertificateRevoked'] as const) {
   it(`no signature under an intermediate CA of a trusted root is valid after ${type}`, async () => {
     const { sha256, der, notAfterMs: notAfter } = top.certificate;
     const anchor = { sha256, der: toBase64Url(der), subject: '', notAfter, at };
-    const known = toCertificateFacts(below.certificate, null);
+    const known = toCertificateDetails(below.certificate, null);
     const certificate = known.sha256;
     const fields = type === 'CertificateRevoked' ? { type, reason: 'superseded' as const, at } : { type, at };
     const history: TestEvent[] = [
@@ -61,7 +61,7 @@ it('checks the revocation of a certificate from a directory, although its CA was
     usage: ['keyAgreement'],
     ...years,
   });
-  const facts = toCertificateFacts(certificate, null);
+  const facts = toCertificateDetails(certificate, null);
   const event = { type: 'CertificateImported', origin: 'directory', ...facts, at } as const;
   const models = new ReadModels();
   for (const stored of recorded({ certificate: facts.sha256, event })) models.apply(stored);
@@ -90,7 +90,7 @@ it('a CA certificate that cannot be downloaded is a failed lookup, and a missing
   });
   const signer = userCertificate(below, { mail: ['ann@partner.example'], more, ...years }).certificate.der;
   const { sha256, der, notAfterMs: notAfter } = top.certificate;
-  const facts = toCertificateFacts(ann.certificate, null);
+  const facts = toCertificateDetails(ann.certificate, null);
   const models = new ReadModels();
   const history = recorded(
     {
@@ -121,16 +121,16 @@ it('a CA certificate that cannot be downloaded is a failed lookup, and a missing
   const signatureProblem = async () =>
     (await validator.validateSigner({ certificate: signer, extraCertificates: [], atMs: nowMs })).problem;
   const busy = await chosenAfter({ kind: 'failed', detail: 'status 503', status: 503 });
-  assert.deepEqual([busy.found, busy.unchecked?.why], [null, 'http://ca.example/issuing.cer: status 503']);
+  assert.deepEqual([busy.found, busy.failedLookup?.why], [null, 'http://ca.example/issuing.cer: status 503']);
   assert.equal(await signatureProblem(), 'issuer-unavailable');
   const missing = await chosenAfter({ kind: 'failed', detail: 'status 404', status: 404 });
-  assert.deepEqual([missing.found, missing.unchecked], [null, undefined]);
+  assert.deepEqual([missing.found, missing.failedLookup], [null, undefined]);
   assert.equal(await signatureProblem(), 'not-trusted');
   assert.ok((await chosenAfter({ kind: 'ok', bytes: below.certificate.der, mediaType: '' })).found);
 });
 
 it('checks a trusted certificate again soon if its CA did not respond in time', async () => {
-  const facts = toCertificateFacts(
+  const facts = toCertificateDetails(
     userCertificate(below, { usage: ['keyAgreement'], ...years }).certificate,
     null,
   );

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { isTrustedAuthority } from '#node/admin/features/pki/certificates/known-certificates.ts';
+import { isTrustedCa } from '#node/admin/features/pki/certificates/known-certificates.ts';
 import { oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { ISSUER_UNAVAILABLE } from '#node/pki/revocation/port.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import {
@@ -73,7 +73,7 @@ const distrusted = ({ certificate }: TestCertificate): TestEvent[] =>
     {
       type: 'CertificateImported',
       origin: 'operator',
-      ...toCertificateFacts(certificate, null),
+      ...toCertificateDetails(certificate, null),
       at: NOW,
     } as const,
     { type: 'CertificateDistrusted', at: NOW } as const,
@@ -167,8 +167,8 @@ describe('a public root', () => {
   it('counts as a trusted CA, with its intermediates, until it is distrusted', () => {
     const { models, run } = stage(top);
     const isTrusted = ({ certificate }: TestCertificate): boolean => {
-      const facts = toCertificateFacts(certificate, null);
-      return isTrustedAuthority(models, { status: 'known', trust: 'by-path', origin: 'operator', facts });
+      const facts = toCertificateDetails(certificate, null);
+      return isTrustedCa(models, { status: 'known', trust: 'by-path', origin: 'operator', facts });
     };
     assert.deepEqual([top, issuing, other].map(isTrusted), [true, true, false]);
     run(distrust);

@@ -7,8 +7,8 @@ import { describe, it } from 'node:test';
 import { NO_PROTECTION, type Verdict } from '#domain/mail/structure/verdict.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import {
-  readSeenAuthorities,
-  type SeenAuthority,
+  readSeenCas,
+  type SeenCa,
   trackUntrustedCas,
   type UntrustedCaTracker,
 } from '#node/pki/validation/untrusted-authorities.ts';
@@ -34,7 +34,7 @@ const signedBy = (fingerprint: string, change: Partial<Verdict> = {}): Verdict =
 type Mails = (watch: UntrustedCaTracker, later: (ms: number) => void) => void;
 
 /** The file's content after these messages and a restart. */
-function seenAfter(...runs: readonly Mails[]): SeenAuthority[] {
+function seenAfter(...runs: readonly Mails[]): SeenCa[] {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-seen-'));
   const layout = { seenCas: join(folder, 'authorities.json') };
   let nowMs = 1_000_000_000_000;
@@ -46,7 +46,7 @@ function seenAfter(...runs: readonly Mails[]): SeenAuthority[] {
       });
       watch.stop();
     }
-    return readSeenAuthorities(layout);
+    return readSeenCas(layout);
   } finally {
     rmSync(folder, { recursive: true });
   }

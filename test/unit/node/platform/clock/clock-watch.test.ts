@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
-import { createClockWatch } from '#node/platform/clock/clock-watch.ts';
+import { createClockMonitor } from '#node/platform/clock/clock-watch.ts';
 
 const START_MS = Date.UTC(2027, 0, 1);
 
 function stage(offsetsMs: number[] | null, comparedAtMs: number | null = null) {
   const time = { wallMs: START_MS, elapsedMs: 0 };
-  const watch = createClockWatch(
+  const watch = createClockMonitor(
     () => offsetsMs && { atMs: comparedAtMs ?? time.wallMs, offsetsMs },
     () => time.wallMs,
     () => time.elapsedMs,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { separateServerSettings } from '#node/partners/webmail/server-settings.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
-import { NEVER_INSIDE_VARIABLE } from '#node/platform/config/open-relay-guard.ts';
+import { UNTRUSTED_ADDRESSES_ENV } from '#node/platform/config/open-relay-guard.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-settings-'));
@@ -40,8 +40,8 @@ describe('sealgate.yaml', () => {
       `receive:\n  listeners:\n    - {name: a, port: 25, address: 0.0.0.0, zone: outside}\n    - {name: b, port: 2525, ${more}}\n`;
     const inside = (peers: string): string => listener(`address: 0.0.0.0, zone: inside, peers: [${peers}]`);
     load(inside('172.16.0.0/12'));
-    process.env[NEVER_INSIDE_VARIABLE] = '172.18.0.1 fd00::1';
-    test.after(() => delete process.env[NEVER_INSIDE_VARIABLE]);
+    process.env[UNTRUSTED_ADDRESSES_ENV] = '172.18.0.1 fd00::1';
+    test.after(() => delete process.env[UNTRUSTED_ADDRESSES_ENV]);
     for (const peers of ['', '172.18.0.1', '192.0.2.25, 172.16.0.0/12', '"::ffff:172.18.0.1"', '"fd00::/8"'])
       assert.match(
         messageOf(inside(peers)),
@@ -160,7 +160,7 @@ describe('sealgate.yaml', () => {
 
   it('starts despite entries that have no effect, and reports each with its line', () => {
     const ignoredSettings = (text: string | Uint8Array): string =>
-      (load(text).ignored ?? []).map(({ place, problem }) => `${place}: ${problem}`).join('\n');
+      (load(text).ignored ?? []).map(({ location, problem }) => `${location}: ${problem}`).join('\n');
     const route = (fields: string): string => ignoredSettings(`send:\n  routes:\n    - {${fields}}\n`);
     for (const domain of [
       '*jo@example.org',
@@ -229,7 +229,7 @@ fetch: {allowPrivate: [intranet, 10.0.0.0/8]}
       assert.equal(load(bytes).ca.organization, 'Müller & Söhne');
     const ansi = load(Buffer.from(text, 'latin1'));
     assert.deepEqual(
-      ansi.ignored?.map(({ place }) => place.replace(/.*\//, '')),
+      ansi.ignored?.map(({ location }) => location.replace(/.*\//, '')),
       ['sealgate.yaml:3'],
     );
     assert.match(ansi.ignored?.[0]?.problem ?? '', /save it as UTF-8/);

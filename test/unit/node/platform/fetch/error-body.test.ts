@@ -6,7 +6,7 @@ import { postToMessenger } from '#node/partners/pdf-passwords/messenger.ts';
 async function resultFor(body: string): Promise<string> {
   const ports = {
     fetch: { post: async () => ({ kind: 'ok', bytes: Buffer.from(body) }) },
-    keys: { signMessengerOrder: async () => ({ signature: new Uint8Array() }) },
+    keys: { signMessengerRequest: async () => ({ signature: new Uint8Array() }) },
   };
   const order = {
     order: '1',

@@ -50,15 +50,15 @@ async function sockets(ledger: IpcClient<LedgerCalls, LedgerStreams>, keys: Keys
   ledger.stream('status', null, () => {});
   // @ts-expect-error: the handler of another method.
   ({ ...keys, sign: keys.mac }) satisfies Handlers<KeysPort>;
-  const onFault = (): void => {};
+  const onError = (): void => {};
   // @ts-expect-error: a server must name its port.
-  await startIpcServer('socket', { calls: { count: () => 1 }, onFault });
+  await startIpcServer('socket', { calls: { count: () => 1 }, onError });
   // @ts-expect-error: a handler is missing.
-  await startIpcServer<Greeter>('socket', { calls: { count: () => 1 }, onFault });
+  await startIpcServer<Greeter>('socket', { calls: { count: () => 1 }, onError });
   await startIpcServer<Greeter>('socket', {
     // @ts-expect-error: a handler that the port does not allow.
     calls: { greet: () => '', count: () => 1, erase() {} },
-    onFault,
+    onError,
   });
 }
 
@@ -86,7 +86,7 @@ async function webmail(session: SessionParent, frontEnd: FrontEndParent, link: S
   // @ts-expect-error: no such method.
   await session.setNwe({ name: 'a', is: true });
   // @ts-expect-error: no such field.
-  await session.setUnread({ nmae: 'a', is: true });
+  await session.setUnread({ nmae: 'a', isUnread: true });
   // @ts-expect-error: its request is empty.
   await session.listItems({ name: 'a' });
   // @ts-expect-error: only a session may call it.

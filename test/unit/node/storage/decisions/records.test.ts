@@ -35,11 +35,11 @@ beforeEach(() => {
 });
 
 const writer = (
-  options: { totalBytesMax?: number; fileBytesMax?: number; publicKey?: string } = {},
+  options: { totalBytesMax?: number; fileBytesMax?: number; publicKeyPath?: string } = {},
 ): RecordWriter =>
   createRecordWriter({
     folder,
-    publicKey: join(root, 'decisions.pub'),
+    publicKeyPath: join(root, 'decisions.pub'),
     nowMs: () => nowMs,
     onError: (error) => errors.push(error.message),
     ...options,
@@ -110,7 +110,7 @@ describe('decision records', () => {
   });
 
   it('never block their writer: without a key they are dropped, which is reported once', async () => {
-    const records = writer({ publicKey: join(root, 'none.pub') });
+    const records = writer({ publicKeyPath: join(root, 'none.pub') });
     records.write('lost');
     await records.close();
     assert.equal(errors.length, 1);

@@ -38,7 +38,7 @@ describe('a command', () => {
   it('is recorded with who, why and when', async () => {
     const done = await run('a.example', add('a.example'), 'r1');
     assert.equal(done.kind === 'done' && done.version, 1);
-    assert.equal(done.kind === 'done' && done.state.status, 'ours');
+    assert.equal(done.kind === 'done' && done.state.status, 'active');
     const [event] = await ledger.readStream('mail-domain/a.example');
     assert.deepEqual(
       [event!.kind, event!.actor, event!.reason, event!.atMs, event!.schema],

@@ -71,7 +71,7 @@ describe('an upgraded gateway that starts without a quorum', () => {
     const other = await runs('gw-2');
     const isSeenToRead = (format: number) =>
       until(
-        async () => (await seenBy(other)).reads === format,
+        async () => (await seenBy(other)).maxLogFormat === format,
         WITHIN_MS,
         () => `gw-1 is not known to read format ${format}`,
       );

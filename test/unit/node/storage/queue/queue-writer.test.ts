@@ -44,7 +44,7 @@ describe('a queued message', () => {
 
   it('is queued once, however often it is submitted', async () => {
     const first = newCopy({ raw: 'first\r\n' }, 0);
-    const again = { header: first.header, pieces: [Buffer.from('second\r\n')] };
+    const again = { header: first.header, chunks: [Buffer.from('second\r\n')] };
     await folder.writer.write([first]);
     await folder.writer.write([again]);
     await Promise.all([folder.writer.write([again]), createQueueWriter(folder.layout).write([again])]);
@@ -59,19 +59,19 @@ describe('a queued message', () => {
     );
     await folder.writer.write(copies);
     assert.equal(folder.queued().length, 3);
-    for (const copy of copies) assert.equal(await contentOf(copy.header.queueId), copy.pieces[0]?.toString());
+    for (const copy of copies) assert.equal(await contentOf(copy.header.queueId), copy.chunks[0]?.toString());
   });
 
   it('of several megabytes round-trips', async () => {
     const { header } = newCopy({}, 0);
-    const pieces = Array.from({ length: 400 }, (_, i) => Buffer.alloc(9000 + i, i));
-    await folder.writer.write([{ header, pieces }]);
+    const chunks = Array.from({ length: 400 }, (_, i) => Buffer.alloc(9000 + i, i));
+    await folder.writer.write([{ header, chunks }]);
     const path = join(folder.layout.queueReady, queueFileName(header.queueId));
     const mail = await openQueuedMessage(path, openQueueKey(folder.layout));
     const got: Buffer[] = [];
     for await (const piece of mail.content() as AsyncIterable<Buffer>) got.push(piece);
     mail.close();
-    assert.ok(Buffer.concat(got).equals(Buffer.concat(pieces)));
+    assert.ok(Buffer.concat(got).equals(Buffer.concat(chunks)));
   });
 
   it('that fails halfway leaves nothing behind, and the caller gets the error', async () => {
@@ -80,7 +80,7 @@ describe('a queued message', () => {
       yield Buffer.alloc(2_000_000);
       throw new Error('stage broke');
     }
-    await assert.rejects(folder.writer.write([{ header, pieces: failing() }]), /stage broke/);
+    await assert.rejects(folder.writer.write([{ header, chunks: failing() }]), /stage broke/);
     assert.deepEqual(folder.queued(), []);
     assert.deepEqual(readdirSync(folder.layout.queueIncoming), []);
   });
@@ -88,11 +88,11 @@ describe('a queued message', () => {
   it('is not sent if another of its copies fails, because each retry would send it again', async () => {
     const good = newCopy({ raw: 'good\r\n', recipients: ['a@o.example'] }, 0);
     const { header } = newCopy({ recipients: ['b@o.example'] }, 1);
-    const pieces = (function* (): Generator<Uint8Array> {
+    const chunks = (function* (): Generator<Uint8Array> {
       yield Buffer.alloc(10);
       throw new Error('stage broke');
     })();
-    await assert.rejects(folder.writer.write([good, { header, pieces }]), /stage broke/);
+    await assert.rejects(folder.writer.write([good, { header, chunks }]), /stage broke/);
     assert.deepEqual(folder.queued(), []);
     assert.deepEqual(readdirSync(folder.layout.queueIncoming), []);
   });
@@ -104,7 +104,7 @@ describe('a queued message', () => {
     const copies = (failing: number | null) =>
       Array.from({ length: 100 }, (_, n) => ({
         header: newCopy({ recipients: [`p${n}@o.example`] }, n).header,
-        pieces: (function* (): Generator<Uint8Array> {
+        chunks: (function* (): Generator<Uint8Array> {
           most = Math.max(most, descriptors() - before);
           assert.deepEqual(folder.queued(), []);
           if (n === failing) throw new Error('stage broke');

@@ -8,7 +8,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { MEMORY_BYTES_MAX } from '#node/storage/spool/incoming-mail.ts';
+import { MEMORY_BYTES_MAX } from '#node/storage/spool/incoming-spool-file.ts';
 import { newSpoolId, parseSpoolFileName } from '#node/storage/spool/spool-id.ts';
 import { createSpoolReader, type SpooledFile } from '#node/storage/spool/spool-reader.ts';
 import { SpoolError, SpoolWriter } from '#node/storage/spool/spool-writer.ts';
@@ -62,7 +62,7 @@ describe('the spool', () => {
 
   async function put(octets: Buffer, pieceBytes: number): Promise<string> {
     const spoolId = newSpoolId('n', 1, Date.now());
-    const mail = writer.incoming(spoolId, HEADER_BYTES);
+    const mail = writer.createFile(spoolId, HEADER_BYTES);
     for (let at = 0; at < octets.length; at += pieceBytes)
       await mail.push(octets.subarray(at, at + pieceBytes));
     await writer.commit(mail, headerOf(spoolId, mail.sizeBytes));
@@ -89,7 +89,7 @@ describe('the spool', () => {
 
   it('leaves nothing of an aborted message', async () => {
     for (const size of [100, 2_000_000]) {
-      const mail = writer.incoming(newSpoolId('n', 1, 0), HEADER_BYTES);
+      const mail = writer.createFile(newSpoolId('n', 1, 0), HEADER_BYTES);
       await mail.push(randomBytes(size));
       mail.abort();
     }
@@ -126,7 +126,7 @@ describe('the spool', () => {
 
   it('keeps the bytes of a message whose connection closes while it is being written', async () => {
     const spoolId = newSpoolId('n', 1, Date.now());
-    const mail = writer.incoming(spoolId, HEADER_BYTES);
+    const mail = writer.createFile(spoolId, HEADER_BYTES);
     await mail.push(randomBytes(10_000));
     const committed = writer.commit(mail, headerOf(spoolId, mail.sizeBytes));
     mail.abort();

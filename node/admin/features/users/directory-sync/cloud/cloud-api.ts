@@ -112,14 +112,14 @@ export interface CloudApiOptions {
   /** PEM, or null for the public CAs. */
   readonly authority: string | null;
   /** False for a connection test, which reports the first failure. */
-  readonly retries: boolean;
+  readonly shouldRetry: boolean;
 }
 
 /** Creates a client for one read of the directory. */
 export function createCloudApi(
   { fetch, nowMs, pause = sleep }: CloudPorts,
   protocol: CloudProtocol,
-  { authority, retries }: CloudApiOptions,
+  { authority, shouldRetry }: CloudApiOptions,
 ): CloudApi {
   const deadlineMs = nowMs() + READ_MS_MAX;
   const limitConcurrency = concurrencyLimit(CONCURRENT_REQUESTS_MAX);
@@ -159,13 +159,13 @@ export function createCloudApi(
       if (result.kind !== 'ok') {
         const isTransient = result.kind === 'timeout' || result.kind === 'failed';
         failedConnections += 1;
-        if (!retries || !isTransient || failedConnections >= FAILED_CONNECTIONS_MAX)
+        if (!shouldRetry || !isTransient || failedConnections >= FAILED_CONNECTIONS_MAX)
           throw new CloudFailure(result, `${new URL(url).host}: ${result.detail}`);
         backOff(undefined, attempt);
         continue;
       }
       const response = { status: result.status, body: parseJson(result.bytes) };
-      const isLastAttempt = !retries || attempt >= ATTEMPTS_MAX;
+      const isLastAttempt = !shouldRetry || attempt >= ATTEMPTS_MAX;
       if (isThrottled(response)) {
         if (isLastAttempt) throw new CloudFailure('throttled', 'the provider is throttling requests');
       } else if (response.status < 500 || isLastAttempt) return response;

@@ -165,8 +165,8 @@ export async function readGoogle(api: CloudApi, query: CloudQuery): Promise<Clou
     name: group.name || group.email,
     addresses: [group.email, ...group.aliases, ...group.nonEditableAliases],
   }));
-  const domainOf = (address: string): string => address.slice(address.lastIndexOf('@')).toLowerCase();
-  const domains = new Set([...users, ...listed].flatMap(({ addresses }) => addresses.map(domainOf)));
+  const getDomain = (address: string): string => address.slice(address.lastIndexOf('@')).toLowerCase();
+  const domains = new Set([...users, ...listed].flatMap(({ addresses }) => addresses.map(getDomain)));
   const allUsers = users.map(({ id }): Member => ({ id, isGroup: false }));
   /** Nested groups in an unknown domain, which is either a secondary one or another customer's. */
   const possiblyForeign = new Set<string>();
@@ -182,7 +182,7 @@ export async function readGoogle(api: CloudApi, query: CloudQuery): Promise<Clou
     return members.flatMap(({ email = '', id = email, type }): Member[] => {
       if (type === 'CUSTOMER') return allUsers; // "All users in the organisation".
       // A user whom the filter left out stays out.
-      const isExternal = email !== '' && !domains.has(domainOf(email));
+      const isExternal = email !== '' && !domains.has(getDomain(email));
       if (!isExternal) return [{ id, isGroup: type === 'GROUP' }];
       if (type !== 'GROUP') return [{ id, isGroup: false, address: email }];
       possiblyForeign.add(id);

@@ -11,7 +11,7 @@ export async function readCloud(
   cloud: CloudDirectory,
   query: CloudQuery & { readonly authority: string | null },
 ): Promise<CloudContents | CloudFailure> {
-  const options = { authority: query.authority, retries: query.sampleSize === undefined };
+  const options = { authority: query.authority, shouldRetry: query.sampleSize === undefined };
   const api = createCloudApi(
     ports,
     cloud.provider === 'entra' ? entraProtocol(cloud) : googleProtocol(cloud),

@@ -23,7 +23,7 @@ it('removes sample users, keys and CAs, and keeps what an operator added or real
   const users = usersService(parts);
   const certificates = certificatesService(parts);
   const system = () => ({ ...by('cli'), actor: 'system' });
-  await parts.authority.ensure(system());
+  await parts.ca.ensure(system());
   await users.addDomain({ domain: 'acme.example' }, by('olga'));
   const actors = { [DEMO_USER]: system, 'ann@acme.example': system, 'own@example.org': () => by('olga') };
   for (const [address, actor] of Object.entries(actors)) {

@@ -158,7 +158,7 @@ describe('a token', () => {
     const approval = {
       id: /request (\w+)/.exec(asked.body.detail)?.[1] ?? '',
       decision: 'approve',
-      acts: ['export-private-key'],
+      permittedActions: ['export-private-key'],
     } as const;
     await assert.rejects(approvals.decide(approval, by('anna')), /your own request/);
     const ofOtto = { ...by('otto'), actor: 'token/x of operator/otto' };

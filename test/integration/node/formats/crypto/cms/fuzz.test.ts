@@ -94,7 +94,9 @@ function mutated(original: Buffer, other: Buffer, random: (below: number) => num
 
 function enveloped(kind: CmsKeyKind, cipher: 'aes-256-cbc' | 'aes-128-gcm'): Buffer {
   const { certificate } = users.person(kind);
-  const recipients = [{ certificate, transport: 'rsa-oaep-sha256', namedBy: 'issuer-and-serial' }] as const;
+  const recipients = [
+    { certificate, transport: 'rsa-oaep-sha256', identifierType: 'issuer-and-serial' },
+  ] as const;
   return toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: cipher }));
 }
 

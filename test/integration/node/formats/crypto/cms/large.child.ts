@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Content } from '#node/formats/crypto/cms/content.ts';
 import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
-import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import { decryptEnvelopedData } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
 import { unwrapRsa } from '#node/formats/crypto/rsa-unwrap.ts';
@@ -56,7 +56,7 @@ const request = {
   otherCertificates: [],
   encryptionCertificate: null,
 } as const;
-const recipients = [{ certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' }] as const;
+const recipients = [{ certificate, transport: 'rsa-pkcs1', identifierType: 'issuer-and-serial' }] as const;
 
 async function run(): Promise<void> {
   const detached = await signDetached(watched(content.chunks()), request);
@@ -65,7 +65,7 @@ async function run(): Promise<void> {
   const enveloped = createEnvelope(signed, { recipients, algorithm: cipher as 'aes-256-cbc' });
   const hash = createHash('sha256');
   let openedBytes = 0;
-  const opened = await openEnvelope({
+  const opened = await decryptEnvelopedData({
     cms: () => watched(enveloped.chunks()),
     keys: [{ keyId: 'key', certificate }],
     port: {

@@ -91,7 +91,9 @@ describe('algorithms that openssl 3.0 lacks in CMS', () => {
   it('X25519: decrypts what was encrypted here (RFC 8418)', async () => {
     const user = users.person('x25519');
     const { certificate } = user;
-    const recipients = [{ certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' }] as const;
+    const recipients = [
+      { certificate, transport: 'rsa-pkcs1', identifierType: 'issuer-and-serial' },
+    ] as const;
     const cms = toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
     const opened = await open(users, user, cms);
     assert.equal(opened.outcome, 'opened');
@@ -162,10 +164,10 @@ const ENVELOPES: [CmsKeyKind, SendTransport, ContentAlgorithm][] = [
 
 describe('messages encrypted here', () => {
   for (const [kind, transport, algorithm] of ENVELOPES) {
-    for (const namedBy of ['issuer-and-serial', 'subject-key-id'] as const) {
-      it(`are decrypted by openssl: ${kind} ${transport} ${algorithm} ${namedBy}`, async () => {
+    for (const identifierType of ['issuer-and-serial', 'subject-key-id'] as const) {
+      it(`are decrypted by openssl: ${kind} ${transport} ${algorithm} ${identifierType}`, async () => {
         const user = users.person(kind);
-        const recipients = [{ certificate: user.certificate, transport, namedBy }];
+        const recipients = [{ certificate: user.certificate, transport, identifierType }];
         const content = createEnvelope(chunkedContent(MAIL, 13), { recipients, algorithm });
         const cms = toBuffer(content);
         assert.deepEqual(toBuffer(content), cms, 'walked over again, the same');
@@ -186,7 +188,7 @@ describe('messages encrypted here', () => {
     const recipients = kinds.map((kind) => ({
       certificate: users.person(kind).certificate,
       transport: 'rsa-pkcs1' as const,
-      namedBy: 'issuer-and-serial' as const,
+      identifierType: 'issuer-and-serial' as const,
     }));
     const cms = toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-cbc' }));
     writeFileSync(users.path('p7m'), cms);

@@ -39,7 +39,7 @@ function run(
 
 function enveloped(algorithm: ContentAlgorithm): Buffer {
   const recipients = [
-    { certificate: alice.certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' },
+    { certificate: alice.certificate, transport: 'rsa-pkcs1', identifierType: 'issuer-and-serial' },
   ] as const;
   return toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm }));
 }

@@ -12,7 +12,10 @@ import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
 import { readEncapsulation } from '#node/formats/crypto/cms/key-encapsulation.ts';
-import { type OpenReport, openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import {
+  decryptEnvelopedData,
+  type EnvelopeDecryptionReport,
+} from '#node/formats/crypto/cms/open-envelope.ts';
 import type { UnwrapPort } from '#node/formats/crypto/cms/recipient-match.ts';
 import { signDetached } from '#node/formats/crypto/cms/sign.ts';
 import { decapsulateWith, signWith } from '#node/pki/keys/process/private-operations.ts';
@@ -38,14 +41,14 @@ const kemRecipient = (type: (typeof KEMS)[number]): TestCertificate =>
 async function opened(
   cms: Uint8Array,
   { certificate, key }: TestCertificate,
-): Promise<Omit<OpenReport, 'content'> & { text: string }> {
+): Promise<Omit<EnvelopeDecryptionReport, 'content'> & { text: string }> {
   const never = () => Promise.reject(new Error('not asked for'));
   const port: UnwrapPort = {
     unwrapRsa: never,
     deriveSharedSecret: never,
     decapsulate: async ({ ciphertext }) => decapsulateWith({ form: 'pkcs8', key }, ciphertext),
   };
-  const { content, ...report } = await openEnvelope({
+  const { content, ...report } = await decryptEnvelopedData({
     cms: () => [cms],
     keys: [{ keyId: 'one', certificate }],
     port,
@@ -58,8 +61,10 @@ describe('a message to an ML-KEM key', () => {
   for (const type of KEMS) {
     it(`is decrypted with it: ${type}`, async () => {
       const recipient = kemRecipient(type);
-      for (const namedBy of ['issuer-and-serial', 'subject-key-id'] as const) {
-        const recipients = [{ certificate: recipient.certificate, transport: 'rsa-pkcs1', namedBy } as const];
+      for (const identifierType of ['issuer-and-serial', 'subject-key-id'] as const) {
+        const recipients = [
+          { certificate: recipient.certificate, transport: 'rsa-pkcs1', identifierType } as const,
+        ];
         const cms = toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
         const report = await opened(cms, recipient);
         assert.equal(report.text, MAIL.toString());
@@ -72,7 +77,11 @@ describe('a message to an ML-KEM key', () => {
   it('fails in the same way whatever is wrong with the wrapped key', async () => {
     const recipient = kemRecipient('ml-kem-768');
     const recipients = [
-      { certificate: recipient.certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' } as const,
+      {
+        certificate: recipient.certificate,
+        transport: 'rsa-pkcs1',
+        identifierType: 'issuer-and-serial',
+      } as const,
     ];
     const cms = toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
     const whole = await opened(cms, recipient);

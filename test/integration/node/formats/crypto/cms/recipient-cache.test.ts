@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
-import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import { decryptEnvelopedData } from '#node/formats/crypto/cms/open-envelope.ts';
 import type { RecipientCache } from '#node/formats/crypto/cms/recipient-cache.ts';
 import type { EnvelopeRecipient } from '#node/formats/crypto/cms/recipient-info.ts';
 import { chunkedContent, MAIL } from '#test/support/node/formats/crypto/cms/messages.ts';
@@ -17,16 +17,16 @@ const users = new CmsUsers();
 const named = (['rsa-2048', 'p-256', 'x25519'] as const).map((kind) => users.person(kind));
 const stranger = users.person('p-384');
 
-function enveloped(namedBy: EnvelopeRecipient['namedBy']): Buffer {
+function enveloped(identifierType: EnvelopeRecipient['identifierType']): Buffer {
   const recipients = named.map(
-    ({ certificate }) => ({ certificate, transport: 'rsa-pkcs1', namedBy }) as const,
+    ({ certificate }) => ({ certificate, transport: 'rsa-pkcs1', identifierType }) as const,
   );
   return toBuffer(createEnvelope(chunkedContent(MAIL), { recipients, algorithm: 'aes-256-gcm' }));
 }
 
 async function opened(cms: Buffer, { decryption }: CmsUser, recipientCache: RecipientCache) {
   const request = { cms: () => [cms], keys: [decryption], port: users.port, weakCiphers: [], recipientCache };
-  const report = await openEnvelope(request);
+  const report = await decryptEnvelopedData(request);
   return { ...report, content: report.content && toBuffer(report.content) };
 }
 

@@ -26,7 +26,7 @@ import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { type ContentAlgorithm, newSendCipher } from '#node/formats/crypto/cms/content-cipher.ts';
 import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
-import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import { decryptEnvelopedData } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
 import { encodeRecipientInfo, RecipientKeyError } from '#node/formats/crypto/cms/recipient-info.ts';
 import { signDetached, signOpaque } from '#node/formats/crypto/cms/sign.ts';
@@ -45,7 +45,7 @@ const BIG = Buffer.concat([MAIL, randomBytes(3 * 1024 * 1024)]);
 
 function enveloped(cipher: ContentAlgorithm, content: Uint8Array = MAIL, user: CmsUser = alice): Buffer {
   const recipients = [
-    { certificate: user.certificate, transport: 'rsa-pkcs1', namedBy: 'issuer-and-serial' },
+    { certificate: user.certificate, transport: 'rsa-pkcs1', identifierType: 'issuer-and-serial' },
   ] as const;
   return toBuffer(createEnvelope(chunkedContent(content, 60_000), { recipients, algorithm: cipher }));
 }
@@ -68,12 +68,12 @@ describe('altered ciphertext', () => {
   it('in GCM mode includes the authenticated attributes, and leaves no plaintext stored', async () => {
     const cipher = newSendCipher('aes-256-gcm');
     const attribute = (type: string) => sequence(oid(OID.contentType), set(oid(type)));
-    const encrypting = (cipher.begin() as CipherGCM).setAAD(encodeDer(set(attribute(OID.data))));
+    const encrypting = (cipher.createCipher() as CipherGCM).setAAD(encodeDer(set(attribute(OID.data))));
     const encrypted = Buffer.concat([encrypting.update(MAIL), encrypting.final()]);
     const recipient = {
       certificate: alice.certificate,
       transport: 'rsa-pkcs1',
-      namedBy: 'issuer-and-serial',
+      identifierType: 'issuer-and-serial',
     } as const;
     const opened = async (...attributes: Der[]) => {
       const body = sequence(
@@ -84,7 +84,7 @@ describe('altered ciphertext', () => {
         octetString(encrypting.getAuthTag()),
       );
       let stores = 0;
-      const { content } = await openEnvelope({
+      const { content } = await decryptEnvelopedData({
         cms: () => [encodeDer(sequence(oid(OID.authEnvelopedData), explicit(0, body)))],
         keys: [alice.decryption],
         port: users.port,
@@ -267,7 +267,7 @@ describe('CompressedData', () => {
     const report = await unpack(cms, MAIL.length);
     assert.deepEqual(
       [report.outcome, report.contentBytes, report.contentType],
-      ['opened', MAIL.length, OID.data],
+      ['decompressed', MAIL.length, OID.data],
     );
     assert.deepEqual(report.content, MAIL);
   });
@@ -284,7 +284,7 @@ describe('CompressedData', () => {
       ),
       MAIL.length,
     );
-    assert.equal(report.outcome, 'opened');
+    assert.equal(report.outcome, 'decompressed');
     assert.deepEqual(report.content, MAIL);
   });
 

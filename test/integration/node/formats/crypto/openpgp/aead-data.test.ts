@@ -5,7 +5,7 @@ import { createMessage, decrypt, encrypt, enums, generateKey, type PrivateKey, r
 import { decryptAead, encryptAead } from '#node/formats/crypto/openpgp/aead-data.ts';
 import { ChunkReader } from '#node/formats/crypto/openpgp/chunks.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
-import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
+import { decryptOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { type OurKey, OurSide } from '#test/support/node/formats/crypto/openpgp/our-side.ts';
 
 const MODES = { OCB: enums.aead.ocb, GCM: enums.aead.gcm, EAX: enums.aead.eax };
@@ -38,7 +38,7 @@ describe('SEIPDv2 interoperability with the library', () => {
             format: 'binary',
             config: { aeadProtect: true, preferredAEADAlgorithm, aeadChunkSizeByte },
           });
-          const opening = await openOpenPgp({ ...ours.opening(own), message: message as Uint8Array });
+          const opening = await decryptOpenPgp({ ...ours.opening(own), message: message as Uint8Array });
           assert.ok(opening.kind === 'opened', JSON.stringify(opening));
           assert.deepEqual(Buffer.from(opening.content), Buffer.from(content));
           const [layer] = opening.layers;

@@ -9,7 +9,7 @@ import { readArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { encryptCfb } from '#node/formats/crypto/openpgp/cfb-data.ts';
 import { ChunkReader } from '#node/formats/crypto/openpgp/chunks.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
-import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
+import { decryptOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
 import { packet, scanPackets, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { armourKeys, importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
@@ -59,7 +59,7 @@ describe('OpenPGP parsers', () => {
         if (!(error instanceof OpenPgpError)) throw error;
       }
       await importPublicKeys(input, { atMs, selfSignaturesOnly: true });
-      const opened = await openOpenPgp({ ...ours.opening(own, [trusted(own.publicKey)]), message: input });
+      const opened = await decryptOpenPgp({ ...ours.opening(own, [trusted(own.publicKey)]), message: input });
       // Two mutations can produce an unencrypted packet, which contains none of our plaintext.
       if (opened.kind === 'opened' && opened.layers.some((layer) => layer.kind === 'encrypted'))
         assert.deepEqual(Buffer.from(opened.content), MAIL, 'altered plaintext was released');
@@ -96,7 +96,7 @@ describe('OpenPGP parsers', () => {
     };
     const isValid = async (inside: Buffer, form: number): Promise<boolean> => {
       const message = sealed(form & 1 ? zipped(inside) : inside, form >= 2);
-      const opened = await openOpenPgp({ ...ours.opening(own, [trusted(own.publicKey)]), message });
+      const opened = await decryptOpenPgp({ ...ours.opening(own, [trusted(own.publicKey)]), message });
       const valid = opened.layers.some((layer) => layer.kind === 'signed' && layer.outcome === 'valid');
       if (valid)
         assert.ok(opened.kind === 'opened' && MAIL.equals(opened.content), 'altered content is valid');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
-import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
+import { decryptOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
 import { signCleartext, signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
@@ -90,7 +90,7 @@ describe('OpenPGP with GnuPG 2', () => {
           ['--local-user', address, '--recipient', key.fingerprint, '--armor', '--sign', '--encrypt'],
           MAIL,
         );
-        const opening = await openOpenPgp({ ...ours.opening(key, [trusted(partner)]), message });
+        const opening = await decryptOpenPgp({ ...ours.opening(key, [trusted(partner)]), message });
         assert.equal(opening.kind, 'opened');
         assert.deepEqual(Buffer.from(opening.kind === 'opened' ? opening.content : ''), MAIL);
         const [encrypted, signed] = opening.layers;
@@ -131,7 +131,7 @@ describe('OpenPGP with GnuPG 2', () => {
         const file = gpg.file('mail', MAIL);
         assert.equal(gpg.run(['--verify', gpg.file('sig', signature), file]).status, 0);
         const message = gpg.mustRun(['--recipient', address, '--encrypt'], MAIL);
-        const opening = await openOpenPgp({ ...ours.opening(key), message });
+        const opening = await decryptOpenPgp({ ...ours.opening(key), message });
         assert.deepEqual(opening.kind === 'opened' ? Buffer.from(opening.content) : opening, MAIL);
       });
     });
@@ -173,7 +173,7 @@ describe('OpenPGP with GnuPG 2', () => {
     assert.equal(keyIds.filter((keyId) => keyId === '0000000000000000').length, 2);
     for (const address of ['bob', 'carol']) {
       const secret = gpg.mustRun(['--export-secret-keys', `${address}.bcc@example.net`]);
-      const opening = await openOpenPgp({ ...ours.opening(await ours.import(secret)), message });
+      const opening = await decryptOpenPgp({ ...ours.opening(await ours.import(secret)), message });
       assert.equal(opening.kind, 'opened');
     }
   });
@@ -181,13 +181,13 @@ describe('OpenPGP with GnuPG 2', () => {
   it('decrypts what was encrypted to an anonymous recipient', async () => {
     for (const key of Object.values(own)) {
       const message = gpg.mustRun(['--hidden-recipient', key.fingerprint, '--encrypt'], MAIL);
-      assert.equal((await openOpenPgp({ ...ours.opening(key), message })).kind, 'opened');
+      assert.equal((await decryptOpenPgp({ ...ours.opening(key), message })).kind, 'opened');
     }
   });
 
   it("decrypts nothing with another user's key", async () => {
     const message = gpg.mustRun(['--recipient', (own.Ed25519 as OurKey).fingerprint, '--encrypt'], MAIL);
-    const opening = await openOpenPgp({ ...ours.opening(own['RSA-3072'] as OurKey), message });
+    const opening = await decryptOpenPgp({ ...ours.opening(own['RSA-3072'] as OurKey), message });
     assert.equal(opening.kind, 'not-opened');
     const [layer] = opening.layers;
     assert.ok(layer?.kind === 'encrypted' && layer.outcome === 'no-key');

@@ -19,7 +19,7 @@ import type { LayerReport } from '#domain/mail/structure/verdict.ts';
 import { readArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { MESSAGE_BYTES_MAX } from '#node/formats/crypto/openpgp/chunks.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
-import { type DecryptionResult, openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
+import { type DecryptionResult, decryptOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
@@ -72,7 +72,7 @@ describe('a hostile OpenPGP message', () => {
   }
 
   const open = (message: Uint8Array, budgetBytes = 1_000_000): Promise<DecryptionResult> =>
-    openOpenPgp({ ...ours.opening(own, [], { remainingBytes: budgetBytes }), message });
+    decryptOpenPgp({ ...ours.opening(own, [], { remainingBytes: budgetBytes }), message });
 
   function refused(opening: DecryptionResult): LayerReport {
     assert.equal(opening.kind, 'not-opened');
@@ -120,10 +120,10 @@ describe('a hostile OpenPGP message', () => {
     );
     const budget = { remainingBytes: 4_000_000 };
     const message = await sealed(bomb);
-    const opened = await openOpenPgp({ ...ours.opening(own, [], budget), message });
+    const opened = await decryptOpenPgp({ ...ours.opening(own, [], budget), message });
     assert.equal(opened.kind, 'opened');
     assert.ok(budget.remainingBytes < 1_000_000);
-    const again = await openOpenPgp({ ...ours.opening(own, [], budget), message });
+    const again = await decryptOpenPgp({ ...ours.opening(own, [], budget), message });
     assert.equal(again.kind, 'not-opened');
   });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { openInline } from '#node/formats/crypto/openpgp/inline.ts';
+import { decryptAndVerifyInline } from '#node/formats/crypto/openpgp/inline.ts';
 import { signCleartext } from '#node/formats/crypto/openpgp/sign.ts';
 import { cpuMs } from '#test/support/cpu-clock.ts';
 import { Gnupg } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
@@ -31,7 +31,8 @@ describe('inline PGP', () => {
     await ours.gateway.stop();
   });
 
-  const open = (text: Uint8Array) => openInline({ ...ours.opening(own, [trusted(partner)]), text });
+  const open = (text: Uint8Array) =>
+    decryptAndVerifyInline({ ...ours.opening(own, [trusted(partner)]), text });
 
   it('is not detected where there is none', async () => {
     for (const text of ['', 'plain', '-----BEGIN PGP MESSAGE-----', '> -----BEGIN PGP MESSAGE-----\n> x\n']) {
@@ -98,7 +99,10 @@ describe('inline PGP', () => {
 
   it('that we produce can be read back', async () => {
     const body = await signCleartext('Gr\u00fc\u00dfe\n- x\n\ntrailing   \n', ours.signer(own), Date.now());
-    const opening = await openInline({ ...ours.opening(null, [trusted(own.publicKey)]), text: body });
+    const opening = await decryptAndVerifyInline({
+      ...ours.opening(null, [trusted(own.publicKey)]),
+      text: body,
+    });
     const [piece] = opening?.pieces ?? [];
     assert.ok(piece?.kind === 'opened');
     const [layer] = piece.layers;

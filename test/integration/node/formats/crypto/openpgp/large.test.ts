@@ -12,7 +12,7 @@ import {
   splitIntoBlocks,
 } from '#node/formats/crypto/openpgp/chunks.ts';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
-import { openOpenPgp, openToScratch } from '#node/formats/crypto/openpgp/open.ts';
+import { decryptAndVerifyToScratch, decryptOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { packet, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
 import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
@@ -64,7 +64,7 @@ describe('a large OpenPGP message', () => {
     ] as const) {
       const message = encrypted(content, options);
       const request = { ...ours.opening(own, partners), message: () => splitIntoBlocks([message]) };
-      const result = await openToScratch(request, () => createSealedScratch(gpg.home));
+      const result = await decryptAndVerifyToScratch(request, () => createSealedScratch(gpg.home));
       assert.ok(result.kind === 'opened', options);
       assert.ok(content.equals(concatChunks(result.content.chunks())), options);
       const layer = result.layers.at(-1);
@@ -144,7 +144,7 @@ describe('a large OpenPGP message', () => {
     const deflated = deflateRawSync(packet(TAG.literal, Buffer.from('b\0\0\0\0\0'), MAIL));
     const kindOf = async (data: Buffer, remainingBytes = 1_000_000): Promise<string> => {
       const message = packet(TAG.compressed, Buffer.of(enums.compression.zip), data);
-      return (await openOpenPgp({ ...ours.opening(null, [], { remainingBytes }), message })).kind;
+      return (await decryptOpenPgp({ ...ours.opening(null, [], { remainingBytes }), message })).kind;
     };
     assert.equal(await kindOf(Buffer.concat([deflated, randomBytes(200_000)])), 'opened');
     assert.equal(await kindOf(deflated.subarray(0, -1)), 'not-opened');
@@ -156,7 +156,7 @@ describe('a large OpenPGP message', () => {
     const message = encrypted(MAIL, '-u eddsa@example.net --compress-algo zlib');
     const changed = Buffer.from(message);
     changed[changed.length - 1]! ^= 1;
-    assert.equal((await openOpenPgp({ ...ours.opening(own), message: changed })).kind, 'not-opened');
+    assert.equal((await decryptOpenPgp({ ...ours.opening(own), message: changed })).kind, 'not-opened');
     for (const [sent, failing] of [
       [message, 2],
       [encrypted(Buffer.alloc(IN_MEMORY_BYTES_MAX), '-z 0'), 1],
@@ -171,7 +171,7 @@ describe('a large OpenPGP message', () => {
         close: () => void closed++,
         ...(++made === failing && { write }),
       });
-      await assert.rejects(openToScratch({ ...ours.opening(own), message: sent }, newScratch), {
+      await assert.rejects(decryptAndVerifyToScratch({ ...ours.opening(own), message: sent }, newScratch), {
         code: 'ENOSPC',
       });
       assert.equal(closed, made);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
-import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
+import { decryptOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { describeKey } from '#node/formats/crypto/openpgp/public-key.ts';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
@@ -75,7 +75,7 @@ describe('OpenPGP with GnuPG 1', () => {
           ],
           MAIL,
         );
-        const opening = await openOpenPgp({ ...ours.opening(own), message });
+        const opening = await decryptOpenPgp({ ...ours.opening(own), message });
         assert.ok(opening.kind === 'opened', JSON.stringify(opening));
         assert.deepEqual(Buffer.from(opening.content), MAIL);
         const [layer] = opening.layers;
@@ -88,7 +88,7 @@ describe('OpenPGP with GnuPG 1', () => {
 
   it('reports a cipher that cannot be read: IDEA', async () => {
     const message = gpg1.mustRun(['-r', own.fingerprint, '--cipher-algo', 'IDEA', '--force-mdc', '-e'], MAIL);
-    const opening = await openOpenPgp({ ...ours.opening(own), message });
+    const opening = await decryptOpenPgp({ ...ours.opening(own), message });
     const [layer] = opening.layers;
     assert.ok(opening.kind === 'not-opened' && layer?.kind === 'encrypted');
     assert.equal(layer.unknownMethod, 'IDEA');
@@ -152,7 +152,7 @@ describe('OpenPGP with GnuPG 1', () => {
       ['-u', 'dsa@example.net', '-r', 'dsa@example.net', '--digest-algo', 'SHA256', '-se'],
       MAIL,
     );
-    const opening = await openOpenPgp({ ...ours.opening(key, [trusted(dsa)]), message });
+    const opening = await decryptOpenPgp({ ...ours.opening(key, [trusted(dsa)]), message });
     assert.ok(opening.kind === 'opened', JSON.stringify(opening));
     const [encrypted, , signed] = opening.layers;
     assert.ok(encrypted?.kind === 'encrypted' && signed?.kind === 'signed');

@@ -112,7 +112,7 @@ describe('public OpenPGP keys', () => {
       key.subarray(userId.start),
     ]);
     const swapped = Buffer.from(key);
-    swapped.set(Buffer.from('Mallo <mallo@example.net>'), userId.body);
+    swapped.set(Buffer.from('Mallo <mallo@example.net>'), userId.bodyStart);
     for (const bad of [forged, swapped]) {
       const { keys } = await importPublicKeys(bad, now);
       for (const { addresses } of keys)

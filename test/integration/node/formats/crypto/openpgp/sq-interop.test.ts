@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { generateKey } from 'openpgp';
 import { encryptOpenPgp } from '#node/formats/crypto/openpgp/encrypt.ts';
-import { openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
+import { decryptOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { armourKeys, importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
 import { signDetached } from '#node/formats/crypto/openpgp/sign.ts';
 import { verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
@@ -59,7 +59,7 @@ describe('OpenPGP with sq', () => {
       assert.deepEqual(mustRun('sq', ['decrypt', ...args], message), MAIL);
 
       const fromSq = mustRun('sq', ['encrypt', '--recipient-cert', oursFile, '--signer-key', secret], MAIL);
-      const opening = await openOpenPgp({
+      const opening = await decryptOpenPgp({
         ...ours.opening(own, [trusted(partner.publicKey)]),
         message: fromSq,
       });
@@ -110,7 +110,7 @@ describe('RFC 9580 OpenPGP', () => {
           recipients: [{ publicKey: key.publicKey, hidden }],
         });
         assert.equal(algorithms[0], 'AES-256-OCB');
-        const opening = await openOpenPgp({ ...ours.opening(key, [trusted(key.publicKey)]), message });
+        const opening = await decryptOpenPgp({ ...ours.opening(key, [trusted(key.publicKey)]), message });
         assert.ok(opening.kind === 'opened', JSON.stringify(opening));
         assert.deepEqual(Buffer.from(opening.content), MAIL);
         const [encrypted, signed] = opening.layers;

@@ -163,7 +163,7 @@ describe('a PKCS#12 file made by others', () => {
       return { pkcs8, certificates: [who.der], friendlyName };
     };
     const both = [entry(rsa, 'alice'), entry(ec, 'alice before')];
-    writeFileSync(ours, writePkcs12({ keys: both, authorities: [], password: PASSWORD }));
+    writeFileSync(ours, writePkcs12({ keys: both, caCertificates: [], password: PASSWORD }));
     run('pk12util', '-i', ours, '-d', db, '-W', PASSWORD);
     assert.match(run('certutil', '-K', '-d', db), /alice before/);
     run('pk12util', '-o', path('nss.p12'), '-n', 'alice', '-d', db, '-W', 'abc');
@@ -178,7 +178,7 @@ describe('a PKCS#12 file that we write', () => {
     for (const who of [rsa, ec, ed]) {
       const pkcs8 = who.key.export({ format: 'der', type: 'pkcs8' });
       const keys = [{ pkcs8, certificates: [who.der], friendlyName: 'Alice' }];
-      const octets = writePkcs12({ keys, authorities: [rsa.der], password: PASSWORD });
+      const octets = writePkcs12({ keys, caCertificates: [rsa.der], password: PASSWORD });
       writeFileSync(path('w.p12'), octets);
       const shown = run(
         'openssl',

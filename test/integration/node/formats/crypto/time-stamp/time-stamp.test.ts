@@ -73,7 +73,7 @@ describe('a signature with a time stamp', () => {
     let value: Uint8Array = new Uint8Array(0);
     const cms = await signDetached([MAIL], {
       ...request(users.person('rsa-2048'), { scheme: 'rsa-pkcs1', hash: 'sha256' }),
-      stamp: async (signature) => {
+      requestTimeStamp: async (signature) => {
         value = signature;
         return stampOver(signature);
       },
@@ -100,7 +100,7 @@ describe('a signature with a time stamp', () => {
   it('counts as one without a stamp if its unsigned attributes cannot be parsed', async () => {
     const cms = await signDetached([MAIL], {
       ...request(users.person('rsa-2048'), { scheme: 'rsa-pkcs1', hash: 'sha256' }),
-      stamp: async () => Buffer.from('0400', 'hex'),
+      requestTimeStamp: async () => Buffer.from('0400', 'hex'),
     });
     const report = read(cms, MAIL);
     assert.equal(report.problem, null);

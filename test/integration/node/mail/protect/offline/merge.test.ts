@@ -11,8 +11,8 @@ import { isInvitationUsed } from '#node/partners/pdf-passwords/pair-passwords.ts
 import { listCertifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import { ClusterKey } from '#node/pki/keys/process/cluster-key.ts';
 import { ClusterSecrets } from '#node/pki/keys/process/cluster-secrets.ts';
+import { KeyRotator } from '#node/pki/keys/process/key-rotator.ts';
 import { loadNodeKey } from '#node/pki/keys/process/node-key.ts';
-import { KeyReplacer } from '#node/pki/keys/process/replace-cluster-key.ts';
 import { VaultKeys } from '#node/pki/keys/process/vault-keys.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { JOURNAL_BYTES_MAX } from '#node/storage/ledger/offline-port.ts';
@@ -94,7 +94,7 @@ describe('keys made offline', () => {
     const offline = await on.sign('standby', 'dea@example.org', 'smime');
     await on.sign('voter', 'dea@example.org', 'smime');
     const [{ certificate }] = certificatesOf('dea@example.org') as [ReturnType<typeof certificatesOf>[0]];
-    await pair.voter.authority.revoke(certificate.facts.sha256, 'affiliationChanged', pair.real.by('cli'));
+    await pair.voter.ca.revoke(certificate.facts.sha256, 'affiliationChanged', pair.real.by('cli'));
     await heal();
     const own = certificatesOf('dea@example.org').find(({ key }) => key.facts.keyId === offline);
     assert.equal(own?.certificate.revocation?.reason, 'affiliationChanged');
@@ -358,8 +358,8 @@ describe('a merge', () => {
     const clusterKey = await ClusterKey.load({ vault, node, nodeKey, tokens: null }, false);
     const secrets = new ClusterSecrets(new VaultKeys(vault, clusterKey));
     const holders = [{ node, nodeKey: exportRawPublicKey(createPublicKey(nodeKey)) }];
-    const move = { replacement: 'move-1', series: 1, holders, moveTo: 'software' } as const;
-    await new KeyReplacer(vault, clusterKey, secrets).run(move);
+    const move = { replacement: 'move-1', keyVersion: 1, holders, moveTo: 'software' } as const;
+    await new KeyRotator(vault, clusterKey, secrets).run(move);
     assert.equal(clusterKey.keys.length, 1);
     await heal();
     assert.equal((await on.pdf('voter', 'moved@partner.example')).text, pdf.text);

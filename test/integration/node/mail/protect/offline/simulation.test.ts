@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
-import { feedModels } from '#node/storage/ledger/models-feed.ts';
+import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { seededRandom } from '#test/support/fault/seeded-random.ts';
 import { type CutPair, cutPair } from '#test/support/node/mail/protect/offline/cut-pair.ts';
@@ -106,7 +106,7 @@ async function simulate(seed: number): Promise<void> {
   }
   const replayed = new ReadModels();
   await (
-    await feedModels(
+    await subscribeReadModels(
       { ...pair.voter.ledger, snapshots: { load: async () => null, save: async () => {} } },
       replayed,
     )

@@ -9,9 +9,9 @@ import { messageStatusDecider, messageStatusStream } from '#domain/partners/webm
 import { accountStream, type WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { DEFAULT_WEBMAIL_POLICY, webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import { webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
-import { openWithPassword } from '#node/formats/crypto/password-lock.ts';
+import { decryptWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { issueCode, verifyCode } from '#node/mail/protect/codes/one-time-codes.ts';
-import type { SystemMail } from '#node/mail/protect/notices/system-mail.ts';
+import type { SystemMessage } from '#node/mail/protect/notices/system-mail.ts';
 import { type Fact, recordFact } from '#node/mail/protect/outbox/outbox.ts';
 import { publishAccountChanges } from '#node/mail/protect/webmail/account-changes.ts';
 import { createNotificationHandler } from '#node/mail/protect/webmail/apply-notification.ts';
@@ -53,7 +53,7 @@ const portsOf = (side: Side) =>
     ...pair[side],
     hostname: 'gateway.example.org',
     settings: {},
-    finish: async (copy: unknown) => copy,
+    signSystemMail: async (copy: unknown) => copy,
     isLeader: async () => side === 'voter',
     gateways: { mayHaveUnmergedChanges: async () => pair.isCut() },
     write: async () => {},
@@ -164,7 +164,7 @@ const passwordOf = (account: WebmailAccount) =>
 const latest = ({ name }: WebmailAccount) =>
   pair.voter.models.webmail.findAccountByName(name) ?? assert.fail(name);
 const keyOf = (account: WebmailAccount, password: string) =>
-  openWithPassword(password, latest(account).lock ?? assert.fail('no lock'));
+  decryptWithPassword(password, latest(account).lock ?? assert.fail('no lock'));
 const rowsOf = (address: string) =>
   listAccounts(pair.voter.models, pair.voter.models.webmail.listAccounts(address))
     .map(({ state, isSuperseded }) => `${state}${isSuperseded ? ', superseded' : ''}`)
@@ -223,7 +223,7 @@ describe('a webmail account that was opened offline', () => {
     assert.ok(issued.kind === 'issued');
     assert.equal(await verifyCode(portsOf('standby'), subject, '0'), 'wrong');
     await heal();
-    assert.equal(await verifyCode(portsOf('voter'), subject, issued.code), 'right');
+    assert.equal(await verifyCode(portsOf('voter'), subject, issued.code), 'correct');
     await caughtUp('standby');
     assert.equal(await verifyCode(portsOf('standby'), subject, issued.code), 'expired');
   });
@@ -442,9 +442,9 @@ describe('an existing webmail account without a majority', () => {
       throw Object.assign(new Error('no traces'), { code: 'unavailable' });
     });
     const subjects: string[] = [];
-    const write = async ({ pieces }: SystemMail): Promise<void> =>
+    const write = async ({ buildChunks }: SystemMessage): Promise<void> =>
       void subjects.push(
-        /^Subject: (.*)/m.exec(Buffer.concat(pieces('<a@b.example>')).toString())?.[1] ?? '',
+        /^Subject: (.*)/m.exec(Buffer.concat(buildChunks('<a@b.example>')).toString())?.[1] ?? '',
       );
     const handle = createRecallHandler({
       ...(portsOf('voter') as object),

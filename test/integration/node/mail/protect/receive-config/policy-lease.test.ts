@@ -17,7 +17,7 @@ import { until } from '#test/support/gateway/until.ts';
 process.env.SEALGATE_LOG_LEVEL = 'silent';
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-policy-until-'));
 const path = join(folder, 'until');
-const layout = { receivePolicyUntil: path, policyUntilSocket: join(folder, 'until.sock') };
+const layout = { policyLeaseFile: path, policyLeaseSocket: join(folder, 'until.sock') };
 after(() => rmSync(folder, { recursive: true }));
 
 const MEMBER: LogStatus = {
@@ -27,7 +27,7 @@ const MEMBER: LogStatus = {
   quorumHead: 7n,
   writable: true,
   reason: '',
-  obstacle: null,
+  writeBlocker: null,
   notice: '',
   damagedAt: null,
 };
@@ -44,7 +44,7 @@ async function grantsLease(status: LogStatus, position: bigint): Promise<boolean
     20_000,
     () => 'no second look',
   );
-  const isGranted = Number(await readValue(layout.policyUntilSocket)) > Date.now();
+  const isGranted = Number(await readValue(layout.policyLeaseSocket)) > Date.now();
   await stop();
   return isGranted;
 }
@@ -52,7 +52,7 @@ async function grantsLease(status: LogStatus, position: bigint): Promise<boolean
 describe('a gateway in a cluster', () => {
   it('may reject permanently while it has all the events of the quorum', async () => {
     assert.equal(await grantsLease(MEMBER, 7n), true);
-    assert.equal(await readValue(layout.policyUntilSocket), null, 'after its end it may not');
+    assert.equal(await readValue(layout.policyLeaseSocket), null, 'after its end it may not');
   });
 
   it('may not while it lacks events, or cannot find out whether it does', async () => {
@@ -60,7 +60,7 @@ describe('a gateway in a cluster', () => {
     assert.equal(await grantsLease(MEMBER, 6n), false);
     assert.equal(readFileSync(path, 'utf8'), '0');
     assert.equal(await grantsLease({ ...MEMBER, quorumHead: null }, 7n), false);
-    assert.equal(await grantsLease({ ...MEMBER, writable: false, obstacle: 'no-quorum' }, 7n), false);
+    assert.equal(await grantsLease({ ...MEMBER, writable: false, writeBlocker: 'no-quorum' }, 7n), false);
   });
 
   it('leaves no lease on a standalone gateway', async () => {

@@ -43,13 +43,16 @@ interface Wanted {
 }
 
 async function dialTo(domain: string, records: Records, port: number, wanted: Wanted = {}) {
-  const { blockLocalAddresses = false, avoid = [], policy, own: ownHost, source } = wanted;
+  const { blockLocalAddresses = false, avoid: excludedServers = [], policy, own: ownHost, source } = wanted;
   const policies = policy ? { getPolicy: async () => policy } : null;
   const dial: Dial = createDial(
     { resolveRecords: dns(records), blockLocalAddresses, policies, dns: null, ownHost },
     source,
   );
-  const dialled = await dial({ ...route(`x@${domain}`, false), port }, { connectTimeoutMs: 3000, avoid });
+  const dialled = await dial(
+    { ...route(`x@${domain}`, false), port },
+    { connectTimeoutMs: 3000, excludedServers },
+  );
   dialled.socket.destroy();
   return dialled;
 }
@@ -71,7 +74,7 @@ describe('without a row in the mailer table', () => {
     assert.equal((await dialTo('o.example', both, port)).hostname, 'a.example');
     assert.equal(
       (await refusalOf('o.example', both, port, { avoid: [`[${HERE}]:${port}`] })).outcome,
-      'later',
+      'deferred',
     );
   });
 
@@ -105,7 +108,7 @@ describe('without a row in the mailer table', () => {
     const { port } = await ownHop();
     for (const code of ['ETIMEOUT', 'ESERVFAIL']) {
       const answer = await refusalOf('o.example', { 'MX o.example': code }, port);
-      assert.deepEqual([answer.outcome, answer.status], ['later', '4.4.3'], code);
+      assert.deepEqual([answer.outcome, answer.status], ['deferred', '4.4.3'], code);
     }
   });
 
@@ -134,7 +137,7 @@ describe('without a row in the mailer table', () => {
       'A n.example': 'ESERVFAIL',
     };
     const answer = await refusalOf('o.example', records, port, { blockLocalAddresses: true });
-    assert.equal(answer.outcome, 'later');
+    assert.equal(answer.outcome, 'deferred');
   });
 });
 
@@ -159,7 +162,7 @@ describe('an MX that is the gateway itself', () => {
           own,
           blockLocalAddresses,
         });
-        assert.deepEqual([answer.outcome, answer.status], ['later', '4.4.6'], JSON.stringify(records));
+        assert.deepEqual([answer.outcome, answer.status], ['deferred', '4.4.6'], JSON.stringify(records));
       }
     }
     assert.equal(hop.sessions + backup.sessions, 0);
@@ -181,7 +184,7 @@ describe('the source address of connections', () => {
       { resolveRecords: dns({}), blockLocalAddresses: true, policies: null, dns: null },
       source,
     );
-    const { socket } = await dial(spec, { connectTimeoutMs: 3000, avoid: [] });
+    const { socket } = await dial(spec, { connectTimeoutMs: 3000, excludedServers: [] });
     await soon(() => hop.sessions === 2, 'both connections');
     socket.destroy();
     assert.deepEqual(hop.clients, ['127.0.0.7', '127.0.0.7']);
@@ -198,7 +201,8 @@ describe('the source address of connections', () => {
       await refusalOf('o.example', records, hop.port, ipv4),
       await refusalOf('o.example', { 'A o.example': [HERE] }, hop.port, { source: { ipVersions: 'ipv6' } }),
     ];
-    for (const { outcome, text } of answers) assert.match(`${outcome} ${text}`, /^later .*send\.ipVersions/);
+    for (const { outcome, text } of answers)
+      assert.match(`${outcome} ${text}`, /^deferred .*send\.ipVersions/);
     assert.equal(hop.sessions, 0);
     const dialled = await dialTo('o.example', { ...records, 'A b.example': [HERE] }, hop.port, ipv4);
     assert.equal(dialled.hostname, 'b.example');
@@ -221,7 +225,7 @@ describe('with an enforced MTA-STS policy', () => {
     const hop = await ownHop();
     for (const records of [hosts, { ...hosts, 'MX o.example': mx(['evil.example', 1]) }]) {
       const answer = await refusalOf('o.example', records, hop.port, { policy });
-      assert.equal(answer.outcome, 'later');
+      assert.equal(answer.outcome, 'deferred');
       assert.match(answer.text, /MTA-STS/);
     }
     assert.equal(hop.sessions, 0);
@@ -242,8 +246,8 @@ describe('a route', () => {
       policies: null,
       dns: null,
     });
-    const error = await dial(spec, { connectTimeoutMs: 3000, avoid: [] }).catch((e: unknown) => e);
+    const error = await dial(spec, { connectTimeoutMs: 3000, excludedServers: [] }).catch((e: unknown) => e);
     assert.ok(error instanceof DialError);
-    assert.deepEqual([error.result.outcome, error.result.status], ['later', '4.4.1']);
+    assert.deepEqual([error.result.outcome, error.result.status], ['deferred', '4.4.1']);
   });
 });

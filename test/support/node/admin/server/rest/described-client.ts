@@ -45,8 +45,8 @@ export async function describedClient(url: string, token: string): Promise<Descr
     call,
     async readAll(excluded) {
       const failures: string[] = [];
-      for (const { name, changes, input } of ADMIN_PROCEDURES.filter(isOpenToTokens))
-        if (!changes && (input?.safeParse({}).success ?? true) && !excluded.includes(name))
+      for (const { name, isMutation, input } of ADMIN_PROCEDURES.filter(isOpenToTokens))
+        if (!isMutation && (input?.safeParse({}).success ?? true) && !excluded.includes(name))
           await call(name).catch((error: Error) => failures.push(error.message));
       assert.deepEqual(failures, []);
     },

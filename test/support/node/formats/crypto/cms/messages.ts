@@ -2,7 +2,10 @@
 
 import type { WeakCipher } from '#domain/policy/rules/rule-set.ts';
 import { type Content, toBuffer } from '#node/formats/crypto/cms/content.ts';
-import { type OpenReport, openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import {
+  decryptEnvelopedData,
+  type EnvelopeDecryptionReport,
+} from '#node/formats/crypto/cms/open-envelope.ts';
 import { readSigned, type SignedReport } from '#node/formats/crypto/cms/read-signed.ts';
 import type { SignRequest } from '#node/formats/crypto/cms/sign.ts';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
@@ -49,8 +52,8 @@ export async function open(
   user: CmsUser,
   cms: Uint8Array,
   options: { weakCiphers?: readonly WeakCipher[]; pieceBytes?: number } = {},
-): Promise<Omit<OpenReport, 'content'> & { content: Buffer }> {
-  const report = await openEnvelope({
+): Promise<Omit<EnvelopeDecryptionReport, 'content'> & { content: Buffer }> {
+  const report = await decryptEnvelopedData({
     cms: () => chunkedContent(cms, options.pieceBytes ?? 700).chunks(),
     keys: [user.decryption],
     port: users.port,

@@ -1,6 +1,6 @@
 /** Our side of the OpenPGP tests: keys in a running `keys` process, and what the pipeline would know about the external user. */
 import type { DecompressionBudget } from '#node/formats/crypto/openpgp/compressed.ts';
-import type { OpenRequest, OwnKey } from '#node/formats/crypto/openpgp/open.ts';
+import type { DecryptionRequest, OwnKey } from '#node/formats/crypto/openpgp/open.ts';
 import type { OpenPgpSigner } from '#node/formats/crypto/openpgp/signature-packet.ts';
 import type { FindSigners, VerificationKey } from '#node/formats/crypto/openpgp/verify.ts';
 import {
@@ -59,12 +59,12 @@ export class OurSide {
     return { keyId: key.keyId, publicKey: key.publicKey, keys: this.gateway.keys };
   }
 
-  /** All the arguments of `openOpenPgp` except the message. */
+  /** All the arguments of `decryptOpenPgp` except the message. */
   opening(
     key: OurKey | null,
     signers: readonly VerificationKey[] = [],
     budget: DecompressionBudget = { remainingBytes: 100 * 1024 * 1024 },
-  ): Omit<OpenRequest, 'message'> {
+  ): Omit<DecryptionRequest, 'message'> {
     return {
       ownKeys: key ? [key] : [],
       keys: this.gateway.keys,

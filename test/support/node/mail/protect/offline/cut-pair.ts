@@ -25,7 +25,7 @@ export type CutPair = Awaited<ReturnType<typeof cutPair>>;
 export async function cutPair() {
   const real = await realParts();
   const { ledger: eventLog, log, nowMs } = real.parts;
-  await real.parts.authority.ensure(real.by('cli'));
+  await real.parts.ca.ensure(real.by('cli'));
   const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-standby-')));
   cpSync(real.parts.layout.keys, layout.keys, { recursive: true });
   mkdirSync(layout.ledger, { recursive: true });
@@ -42,7 +42,7 @@ export async function cutPair() {
           mode: 'client',
           localHead: cut.at,
           writable: false,
-          obstacle: 'no-quorum',
+          writeBlocker: 'no-quorum',
           reason: 'no quorum',
         }
       : { ...lastStatus, mode: 'client' };
@@ -133,7 +133,7 @@ export async function cutPair() {
     voter: {
       ...real.parts,
       node: 'voter',
-      certificateAuthority: real.parts.authority,
+      certificateAuthority: real.parts.ca,
       pdfKeys: voterPdfKeys,
     },
     standby: await startStandby(),

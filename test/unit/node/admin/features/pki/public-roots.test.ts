@@ -17,7 +17,7 @@ import {
 } from '#node/admin/features/pki/public-roots/maintain-roots.ts';
 import { loadShippedList, loadShippedSummary } from '#node/admin/features/pki/public-roots/root-lists.ts';
 import { markForApproval } from '#node/admin/features/pki/public-roots/root-stores.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
 import {
   intermediateCa,
@@ -156,7 +156,7 @@ describe('the background job', () => {
         event: {
           type: 'CertificateImported',
           origin: 'signed-mail',
-          ...toCertificateFacts(certificate, null),
+          ...toCertificateDetails(certificate, null),
           at: NOW,
         },
       }),

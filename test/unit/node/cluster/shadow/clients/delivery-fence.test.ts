@@ -16,7 +16,7 @@ it('checks again before a later attempt, as long as the fence is closed', async 
   t.after(() => rmSync(folder, { recursive: true }));
   const path = join(folder, 'fence.json');
   createFencePublisher(path, readBootId()).publish({ openUntilNs: 0n, askUnless: '', graceMs: 60_000 });
-  let answer: Verdict = 'go';
+  let answer: Verdict = 'proceed';
   let nowMs = 0;
   t.mock.method(performance, 'now', () => nowMs);
   const fence = createDeliveryFence({
@@ -34,7 +34,7 @@ it('checks again before a later attempt, as long as the fence is closed', async 
     await setImmediate();
     return fence.verdict('a.1.01');
   };
-  assert.equal(await asked(), 'go');
+  assert.equal(await asked(), 'proceed');
   answer = 'wait';
   nowMs += 2100;
   assert.equal(fence.verdict('a.1.01'), 'wait');
@@ -80,12 +80,12 @@ it('follows a renewed lease without a write, and forgets it when the fence is cl
     );
   assert.equal(fence.verdict('a.1.01'), 'wait');
   openUntil(30n);
-  await becomes('go');
+  await becomes('proceed');
   assert.equal(readFileSync(path, 'utf8'), written);
   nowNs = 30n;
   assert.equal(fence.verdict('a.1.01'), 'wait');
   openUntil(50n);
-  await becomes('go');
+  await becomes('proceed');
   isAnswering = false;
   openUntil(0n);
   await becomes('wait');

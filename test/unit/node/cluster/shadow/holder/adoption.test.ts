@@ -8,7 +8,7 @@ import { it } from 'node:test';
 import pino from 'pino';
 import { createAdoption } from '#node/cluster/shadow/holder/adoption.ts';
 import { CopyStore } from '#node/cluster/shadow/holder/copy-store.ts';
-import { OwnerNotes } from '#node/cluster/shadow/holder/owner-notes.ts';
+import { OwnerJournal } from '#node/cluster/shadow/holder/owner-journal.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
@@ -16,7 +16,7 @@ it('is registered before the pipeline can finish it, or it would be copied and s
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-adoption-'));
   const layout = dataLayout(folder);
   const store = new CopyStore(layout.shadow, 0);
-  const notes = new OwnerNotes(store.ownerFolder('a'));
+  const notes = new OwnerJournal(store.ownerFolder('a'));
   const id = newSpoolId('a', 1, Date.now());
   const inLine = (): boolean => existsSync(join(layout.spoolReady, `${id}.sgf`));
   const known: { ids: readonly string[]; inLine: boolean }[] = [];
@@ -24,7 +24,7 @@ it('is registered before the pipeline can finish it, or it would be copied and s
     layout,
     self: () => 'b',
     store,
-    getOwnerNotes: () => notes,
+    getOwnerJournal: () => notes,
     requestGrant: async () => null,
     admit: async (ids) => ({ ready: ids, owned: [] }),
     getOperatorActions: async () => ({ deleted: [], bounced: [], deletedQueueIds: [], released: [] }),

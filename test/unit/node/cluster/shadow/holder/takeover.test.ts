@@ -22,7 +22,12 @@ it("is recorded with the previous owner, even if etcd's response is lost", async
     recordPreviousClaimant: async (...args) => void followed.push(args),
     log: pino({ level: 'silent' }),
   });
-  await takeover.poll({ self: 'c', quorum: true, members: gone, former: [] } as unknown as ClusterView);
+  await takeover.poll({
+    self: 'c',
+    quorum: true,
+    members: gone,
+    formerMembers: [],
+  } as unknown as ClusterView);
   assert.equal(owner, 'c');
   assert.deepEqual(followed, [['a', 3, 'b']]);
 });

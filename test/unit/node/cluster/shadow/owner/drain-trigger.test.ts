@@ -19,7 +19,7 @@ const members = ['a', 'b'].map(
     ackedPosition: null,
     twinHosts: [],
     version: '',
-    reads: 1,
+    maxLogFormat: 1,
   }),
 );
 const wanted = { self: 'a', members, quorum: true, departure };

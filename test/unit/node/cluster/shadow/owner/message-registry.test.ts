@@ -12,7 +12,7 @@ function answersOf(registry: MessageRegistry) {
   registry.register(spoolId, 'holder');
   registry.apply({ type: 'decided', spoolId, recipients: [], queued: ['entry'], hasQuarantinedPart: false });
   registry.apply({ type: 'reported', spoolId, queueId: 'report' });
-  return ['entry', 'report'].map((queueId) => registry.apply({ type: 'gone', spoolId, queueId }));
+  return ['entry', 'report'].map((queueId) => registry.apply({ type: 'dequeued', spoolId, queueId }));
 }
 
 describe('the registry of messages', () => {
@@ -40,7 +40,7 @@ describe('the registry of messages', () => {
       spoolId,
       queueId: fallbackId({ queueId: 'entry', recipients: [0], error: '' }),
     });
-    assert.equal(registry.apply({ type: 'gone', spoolId, queueId: 'entry' }), 'progress');
+    assert.equal(registry.apply({ type: 'dequeued', spoolId, queueId: 'entry' }), 'progress');
     assert.deepEqual(registry.unsentProgress(spoolId), {
       spoolId,
       recipients: [],

@@ -71,7 +71,7 @@ describe('a gateway without a lease', () => {
     reconcile.onHolderLost('b'); // The holder may return and claim the message.
     assert.deepEqual([registry.get(MAIL)?.holder, spool.verdict(MAIL)], [null, 'wait']);
     reconcile.reset();
-    assert.equal(spool.verdict(MAIL), 'go');
+    assert.equal(spool.verdict(MAIL), 'proceed');
   });
 });
 
@@ -80,9 +80,9 @@ describe("the gateway's own notifications", () => {
     const { spool } = ownSpool({ isRegistryComplete: () => false });
     const verdicts = () => [MAIL, 'a.0.pdf-code.0.1f', 'a.0.endings.0.1f'].map((id) => spool.verdict(id));
     spool.onView({ ...viewOf(1, 'a'), leaseUntilNs: 0n });
-    assert.deepEqual(verdicts(), ['wait', 'go', 'go']);
+    assert.deepEqual(verdicts(), ['wait', 'proceed', 'proceed']);
     spool.onView({ ...viewOf(1, 'a'), leaseUntilNs: 0n, superseded: true });
-    assert.deepEqual(verdicts(), ['wait', 'wait', 'go']);
+    assert.deepEqual(verdicts(), ['wait', 'wait', 'proceed']);
   });
 });
 
@@ -101,7 +101,7 @@ describe('possible duplicates', () => {
     spool.onDelivered(MAIL);
     assert.equal(count, 0);
     spool.onView({ ...viewOf(1, 'a'), leaseUntilNs: 0n });
-    assert.deepEqual([spool.verdict(MAIL), spool.verdict('a.1.02')], ['wait', 'go']);
+    assert.deepEqual([spool.verdict(MAIL), spool.verdict('a.1.02')], ['wait', 'proceed']);
     for (const id of [MAIL, MAIL, 'a.1.02']) spool.onDelivered(id);
     assert.equal(count, 1);
   });
@@ -148,6 +148,6 @@ describe('a returning gateway', () => {
     assert.ok(claimed);
     assert.deepEqual([spool.verdict(MAIL), state().returning?.claimants], ['wait', ['b', 'c']]);
     await spool.tick();
-    assert.deepEqual([spool.verdict(MAIL), state().epoch], ['go', 5]);
+    assert.deepEqual([spool.verdict(MAIL), state().epoch], ['proceed', 5]);
   });
 });

@@ -7,7 +7,7 @@ import { it, type TestContext } from 'node:test';
 import { listPartsOnHold } from '#node/cluster/shadow/owner/waiting-messages.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import {
-  buildHoldId,
+  buildQuarantineId,
   type QuarantineMetadata,
   quarantineFilePath,
   writeSidecar,
@@ -24,7 +24,7 @@ function onHoldWith(
   t.after(() => rmSync(layout.root, { recursive: true }));
   mkdirSync(layout.spoolQuarantine, { recursive: true });
   const spoolId = newSpoolId('a', 1, Date.now());
-  const holdId = buildHoldId(spoolId, recipients);
+  const holdId = buildQuarantineId(spoolId, recipients);
   writeSidecar(layout, {
     v: 1,
     holdId,

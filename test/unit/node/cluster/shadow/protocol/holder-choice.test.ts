@@ -17,7 +17,7 @@ const member = (node: string, site: string): ClusterMember => ({
   ackedPosition: null,
   twinHosts: [],
   version: '',
-  reads: 1,
+  maxLogFormat: 1,
 });
 const view: ClusterView = {
   mode: 'voter',
@@ -26,7 +26,7 @@ const view: ClusterView = {
   self: 'a',
   quorum: true,
   reason: '',
-  former: [],
+  formerMembers: [],
   members: [member('a', 'north'), member('b', 'north'), member('c', 'south')],
   departure: null,
   spoolEpoch: 1,

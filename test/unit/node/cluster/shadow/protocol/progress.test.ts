@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import { OwnerNotes } from '#node/cluster/shadow/holder/owner-notes.ts';
+import { OwnerJournal } from '#node/cluster/shadow/holder/owner-journal.ts';
 import { MessageRegistry } from '#node/cluster/shadow/owner/message-registry.ts';
 import {
   extractBouncedAddresses,
@@ -45,7 +45,7 @@ describe('a report of an earlier release', () => {
     t.after(() => rmSync(folder, { recursive: true }));
     const earlier = { spoolId, recipients: ['delivered', 'deferred'], left: [queueId] };
     writeFileSync(join(folder, 'progress.jsonl'), `${JSON.stringify(earlier)}\n`);
-    const notes = new OwnerNotes(folder);
+    const notes = new OwnerJournal(folder);
     assert.deepEqual(notes.getProgress(spoolId), { ...earlier, recipients: [] });
     await notes.addProgress([earlier]);
     assert.deepEqual(notes.getProgress(spoolId), { ...earlier, recipients: [] });
@@ -63,7 +63,7 @@ describe('the recipients of a message', () => {
     const folder = mkdtempSync(join(tmpdir(), 'sealgate-notes-'));
     t.after(() => rmSync(folder, { recursive: true }));
     const ids = ['finished', 'missed', 'waiting'].map((name) => `${spoolId}${name.toUpperCase()}`);
-    const notes = new OwnerNotes(folder);
+    const notes = new OwnerJournal(folder);
     await notes.addProgress(ids.map((id) => ({ spoolId: id, recipients: ['x'], left: [] })));
     const storedAfterSweep = async (): Promise<string[]> => {
       notes.sweep((id) => id === ids[2]);
@@ -91,7 +91,7 @@ describe('a queue entry that an operator has bounced', () => {
     const registry = new MessageRegistry(() => 0n);
     registry.register(spoolId, 'b');
     registry.apply({ type: 'reported', spoolId, queueId: `${queueId}.b0`, bounced: ['x'] });
-    registry.apply({ type: 'gone', spoolId, queueId });
+    registry.apply({ type: 'dequeued', spoolId, queueId });
     const { left } = registry.unsentProgress(spoolId)!;
     assert.deepEqual([extractBouncedAddresses(left), left.includes(queueId)], [['x'], false]);
   });
@@ -104,9 +104,9 @@ describe('a queue entry that the next hop has rejected', () => {
     const recipients = [{ recipient: 'x', copies: [{ queueId, deliverTo: 'x' }], isIncomplete: false }];
     registry.apply({ type: 'decided', spoolId, recipients, queued: [queueId], hasQuarantinedPart: true });
     registry.apply({ type: 'reported', spoolId, queueId: `${queueId}.f1.0` });
-    registry.apply({ type: 'gone', spoolId, queueId });
+    registry.apply({ type: 'dequeued', spoolId, queueId });
     assert.equal(registry.unsentProgress(spoolId), null);
-    registry.apply({ type: 'gone', spoolId, queueId: `${queueId}.f1.0` });
+    registry.apply({ type: 'dequeued', spoolId, queueId: `${queueId}.f1.0` });
     assert.deepEqual(registry.unsentProgress(spoolId)?.recipients, ['x']);
   });
 });

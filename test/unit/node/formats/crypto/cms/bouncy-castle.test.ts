@@ -4,7 +4,7 @@ import { createPrivateKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
-import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
+import { decryptEnvelopedData } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { checkCrlStatus, toVerifiedCrl } from '#node/formats/crypto/x509/crl-verdict.ts';
@@ -36,7 +36,7 @@ describe('Bouncy Castle', () => {
     const { pkcs8 } = parseAndValidateKey(file('recipient.p8'));
     const key = createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
     const never = () => Promise.reject(new Error('not asked for'));
-    const report = await openEnvelope({
+    const report = await decryptEnvelopedData({
       cms: () => [file('encrypted.p7m')],
       keys: [{ keyId: 'one', certificate: readCertificate(file('recipient.der')) }],
       port: {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createCipheriv, createDecipheriv, createSecretKey, hash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import * as fc from 'fast-check';
-import { armouredMessage, writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
+import { armourMessage, writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import {
   dearmour,
   dearmourChunks,
@@ -40,7 +40,7 @@ describe('armour in pieces', () => {
         for (let bit = 0; bit < 8; bit++) crc = crc & 0x800000 ? (crc << 1) ^ 0x1864cfb : crc << 1;
       }
       const line = `\r\n=${Buffer.of(crc >> 16, crc >> 8, crc).toString('base64')}\r\n-----END`;
-      const written = joined(armouredMessage(borrowed(noise(size), 21), true));
+      const written = joined(armourMessage(borrowed(noise(size), 21), true));
       assert.ok(written.includes(line));
       assert.ok(writeArmour('MESSAGE', noise(size), true).includes(line));
       assert.deepEqual(dearmour(written), noise(size));

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { createCertificateActivation } from '#node/mail/protect/key-learning/activate-certificates.ts';
 import type { Fact } from '#node/mail/protect/outbox/outbox.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
@@ -76,7 +76,7 @@ function gateway(layout = newLayout()) {
       const message = {
         signedAtMs: state.nowMs,
         replyCertificate: null,
-        mail: { spoolId: 's', messageId: null },
+        messageRef: { spoolId: 's', messageId: null },
       };
       const announced = {
         address,
@@ -184,7 +184,7 @@ it('is bounded in total and per CA, and evicts nothing that was seen in the last
 
 it('does not import another encoding of a stored certificate', async () => {
   const { models, signed, trustRoot, run, state } = gateway();
-  const facts = toCertificateFacts(bob.certificate, null);
+  const facts = toCertificateDetails(bob.certificate, null);
   const event = { type: 'CertificateImported', origin: 'signed-mail', ...facts, at } as const;
   for (const stored of recorded({ certificate: facts.sha256, event })) models.applyProvisional(stored);
   signed(bob, [reencoded(bob), issuing]);

@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { LogError, type NewEvent } from '#consensus/event-log.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
-import { toCertificateFacts } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { createFirstUseHandler, PER_DOMAIN_MAX } from '#node/mail/protect/key-learning/trust-on-first-use.ts';
 import { findEncryptionCertificate } from '#node/pki/keyring/encryption-keys.ts';
 import type { CertificateStatus } from '#node/pki/revocation/port.ts';
@@ -37,7 +37,7 @@ function gateway() {
   const state = {
     nowMs: at,
     hasMajority: true,
-    status: { kind: 'unknown', why: 'down', noSource: false } as CertificateStatus,
+    status: { kind: 'unknown', reason: 'down', noSource: false } as CertificateStatus,
   };
   const nowMs = (): number => state.nowMs;
   const streams = new Map<string, unknown[]>();
@@ -85,7 +85,7 @@ function gateway() {
         address,
         signingDomain,
         key: { technology: 'smime', fingerprint: sha256, certificate: der },
-        mail: { spoolId: 's', messageId: null },
+        messageRef: { spoolId: 's', messageId: null },
       }),
     isUsed: async ({ certificate }: TestCertificate): Promise<boolean> =>
       Buffer.from(certificate.der).equals(
@@ -117,7 +117,7 @@ it('is not used once its CA is distrusted', async () => {
   const { offer, isUsed, ledger } = gateway();
   const first = certificateOf();
   await offer(first);
-  const facts = toCertificateFacts(partnerRoot.certificate, null);
+  const facts = toCertificateDetails(partnerRoot.certificate, null);
   const stream = certificateStream(facts.sha256);
   await execute(
     ledger,

@@ -145,12 +145,16 @@ it('limits concurrent SMS to one number for an hour', async (t) => {
 });
 
 it("traces a code with the provider's response, but without the number or the text", async (t) => {
-  const traced = { purpose: 'code', sender: 'anna@example.org', recipient: 'mia@client.example' } as const;
+  const traceFields = {
+    purpose: 'code',
+    sender: 'anna@example.org',
+    recipient: 'mia@client.example',
+  } as const;
   const results = [];
   for (const status of [200, 500]) {
     const { records, start } = stage(t, { provider: GET, perNumberPerHour: 1 }, { status });
     const sms = start();
-    for (let i = 0; i < 2; i++) await sms.sendSms({ to, text: '12345678 is your code', traced });
+    for (let i = 0; i < 2; i++) await sms.sendSms({ to, text: '12345678 is your code', traceFields });
     assert.doesNotMatch(JSON.stringify(records), /791234567|your code/);
     results.push(
       ...records.map((record) => Object.values((record as { result: object }).result).join(' | ')),

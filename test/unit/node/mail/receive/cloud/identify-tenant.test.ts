@@ -48,11 +48,14 @@ describe('a connection from a cloud', () => {
   it("must have the cloud's IP address and, for Exchange Online, its certificate", () => {
     assert.equal(kindOf(exchange), 'cloud');
     assert.equal(kindOf({ ...exchange, peerAddress: '198.51.100.1' }), 'none');
-    assert.equal(kindOf({ ...exchange, tls: null }), 'doubtful');
-    assert.equal(kindOf({ ...exchange, clientCertificate: { ...certificate, authority: null } }), 'doubtful');
+    assert.equal(kindOf({ ...exchange, tls: null }), 'unverified');
+    assert.equal(
+      kindOf({ ...exchange, clientCertificate: { ...certificate, authority: null } }),
+      'unverified',
+    );
     assert.equal(
       kindOf({ ...exchange, clientCertificate: { ...certificate, names: ['a.example'] } }),
-      'doubtful',
+      'unverified',
     );
     assert.equal(kindOf({ peerAddress: '192.0.2.2', tls }), 'cloud');
     assert.equal(recogniseCloud([], exchange).kind, 'none');

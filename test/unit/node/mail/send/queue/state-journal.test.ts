@@ -9,7 +9,7 @@ import { openStateJournal } from '#node/mail/send/queue/state-journal.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
-import { departedQueueIds } from '#node/storage/queue/queue-listing.ts';
+import { readRemovedQueueIds } from '#node/storage/queue/queue-listing.ts';
 
 describe('the queue state journal', () => {
   it('writes a line that is appended right after the previous write is acknowledged', {
@@ -38,7 +38,7 @@ describe('the queue state journal', () => {
     for (let end = 30_000; end <= ids.length; end += 30_000) {
       await Promise.all(ids.slice(end - 30_000, end).map(journal.markFinished));
       await journal.markFinished('last'); // Waits for a compaction that the others have started.
-      for (const { size } of [new Set(ids.filter(journal.isFinished)), departedQueueIds(layout)])
+      for (const { size } of [new Set(ids.filter(journal.isFinished)), readRemovedQueueIds(layout)])
         assert.ok(size >= Math.min(end, 49_999) && size <= 100_000, `${size} ids after ${end} messages`);
     }
     await journal.close();

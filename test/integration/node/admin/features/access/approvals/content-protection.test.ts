@@ -90,7 +90,8 @@ function call(who: string, name: string, input: object, procedures = ALL): Promi
   const procedure = ACCESS_RULES.procedures.find((item) => item.name === name)!;
   return procedure.call(context, name === 'approvals.carryOut' ? input : { ...input, reason: 'a test' });
 }
-const requests = () => services.approvals.list({ actor: 'operator/otto', acts: [], canViewAll: true });
+const requests = () =>
+  services.approvals.list({ actor: 'operator/otto', permittedActions: [], canViewAll: true });
 const alerts = async (): Promise<string> =>
   (await createAccessAlertSource(stage.parts, ACCESS_RULES)(Date.now()))
     .map(({ sentence }) => sentence)
@@ -121,7 +122,7 @@ it('lets a retry release an undeliverable message only for callers who may relea
 
 it('does not raise the log format to give an approval back', async () => {
   const release = () =>
-    withApproval(stage.parts, { act: 'release-held-mail', about: {} }, stage.by('anna'), () =>
+    withApproval(stage.parts, { kind: 'release-held-mail', about: {} }, stage.by('anna'), () =>
       Promise.reject(new AdminRefusal('unknown', quotedText('gone'))),
     );
   await assert.rejects(release(), NEEDED);
@@ -188,7 +189,7 @@ it('keeps the approval used if the action may have had an effect', async () => {
   };
   for (const [name, run] of Object.entries(failures)) {
     const attempt = () =>
-      withApproval(stage.parts, { act: 'change-keys', about: { name } }, stage.by('anna'), run);
+      withApproval(stage.parts, { kind: 'change-keys', about: { name } }, stage.by('anna'), run);
     await assert.rejects(attempt(), NEEDED);
     await approveNewest();
     await assert.rejects(attempt(), /failed/);
@@ -198,7 +199,7 @@ it('keeps the approval used if the action may have had an effect', async () => {
 
 it('raises the alert for turning previews on, but not for an approved preview', async () => {
   async function approved(procedure: string): Promise<string> {
-    const action = { act: 'preview-message', about: { procedure } } as const;
+    const action = { kind: 'preview-message', about: { procedure } } as const;
     const attempt = () => withApproval(stage.parts, action, stage.by('anna'), async () => {});
     await assert.rejects(attempt(), NEEDED);
     await approveNewest();
@@ -222,11 +223,11 @@ it('raises the alert when the local command line changes an operator or turns pr
 it('leaves it to the requester to apply what may concern one gateway of a cluster', async () => {
   await call('anna', 'approvals.setProtection', { enabled: true });
   const domain = 'cluster.example';
-  async function approved(act: 'change-system' | 'change-keys'): Promise<string> {
+  async function approved(kind: 'change-system' | 'change-keys'): Promise<string> {
     const stored = { procedure: 'any', input: '{}' };
     const request = withApproval(
       stage.parts,
-      { act, about: {}, call: stored },
+      { kind, about: {}, call: stored },
       stage.by('anna'),
       async () => {},
     );

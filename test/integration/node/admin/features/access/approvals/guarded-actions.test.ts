@@ -53,8 +53,15 @@ async function names(): Promise<(string | undefined)[]> {
   return [published?.book.rules[0]?.name, saved?.book.rules[0]?.name];
 }
 async function approveNewest(): Promise<void> {
-  const [row] = await approvals.list({ actor: 'operator/pia', acts: APPROVABLE_ACTIONS, canViewAll: false });
-  await approvals.decide({ id: row!.id, decision: 'approve', acts: APPROVABLE_ACTIONS }, stage.by('pia'));
+  const [row] = await approvals.list({
+    actor: 'operator/pia',
+    permittedActions: APPROVABLE_ACTIONS,
+    canViewAll: false,
+  });
+  await approvals.decide(
+    { id: row!.id, decision: 'approve', permittedActions: APPROVABLE_ACTIONS },
+    stage.by('pia'),
+  );
 }
 
 describe('rules', () => {
@@ -106,7 +113,11 @@ describe('with four-eyes approval', () => {
 
   it('each of those requests shows the rules before and after', async () => {
     await awaitReadModels(stage.parts);
-    const rows = await approvals.list({ actor: 'operator/pia', acts: ['publish-rules'], canViewAll: false });
+    const rows = await approvals.list({
+      actor: 'operator/pia',
+      permittedActions: ['publish-rules'],
+      canViewAll: false,
+    });
     const changes = rows.map(({ about }) => about.change?.match(/^. \w+ rule '\w+'/gm)?.join());
     const toDraft = "+ New rule 'fourth',- Deleted rule 'third'";
     assert.deepEqual(changes.slice(1), [toDraft, toDraft]);
@@ -126,7 +137,7 @@ describe('with four-eyes approval', () => {
   });
 
   it('requests are shown to those who could approve them', async () => {
-    const viewer = { actor: 'operator/carl', acts: ['export-private-key'] as const };
+    const viewer = { actor: 'operator/carl', permittedActions: ['export-private-key'] as const };
     assert.deepEqual(await approvals.list({ ...viewer, canViewAll: false }), []);
     assert.ok((await approvals.list({ ...viewer, canViewAll: true })).every((row) => !row.mayApprove));
   });
@@ -138,7 +149,7 @@ describe('with four-eyes approval', () => {
       stage.by('cli'),
     );
     const cluster = { createToken: async () => assert.fail('the token is made') };
-    const port = clusterService({ ...stage.parts, cluster, others: {} } as never);
+    const port = clusterService({ ...stage.parts, cluster, peerProxy: {} } as never);
     await assert.rejects(port.token({ role: 'voter' }, stage.by('paul')), NEEDED);
     await assert.rejects(port.token({ role: 'witness' }, stage.by('paul')), /the token is made/);
     await approveNewest();

@@ -46,9 +46,9 @@ after(() => stage?.stop());
 const exportBy = (who: string, id = smime): Promise<ExportedFile> =>
   certificates.exportPrivate({ id, password: PASSWORD }, stage.by(who, 'new mail program'));
 const listFor = (who: string) =>
-  approvals.list({ actor: `operator/${who}`, acts: OFFICER, canViewAll: false });
+  approvals.list({ actor: `operator/${who}`, permittedActions: OFFICER, canViewAll: false });
 const decide = (who: string, id: string, decision: 'approve' | 'decline') =>
-  approvals.decide({ id, decision, acts: OFFICER }, stage.by(who, 'spoke with Alice'));
+  approvals.decide({ id, decision, permittedActions: OFFICER }, stage.by(who, 'spoke with Alice'));
 const NEEDED = { code: 'needs-consent' };
 
 describe('without four-eyes approval', () => {

@@ -132,9 +132,12 @@ describe("a user's decryption keys", () => {
     await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
     const ids = (await found()).map(({ keyId }) => keyId);
     await assert.rejects(recover(ids), { code: 'needs-consent' });
-    const acts = ['export-private-key'] as const;
-    const [request] = await approvals.list({ actor: 'operator/otto', acts, canViewAll: false });
-    await approvals.decide({ id: request?.id ?? '', decision: 'approve', acts }, stage.by('otto'));
+    const permittedActions = ['export-private-key'] as const;
+    const [request] = await approvals.list({ actor: 'operator/otto', permittedActions, canViewAll: false });
+    await approvals.decide(
+      { id: request?.id ?? '', decision: 'approve', permittedActions },
+      stage.by('otto'),
+    );
     await assert.rejects(recover(ids.slice(1)), { code: 'needs-consent' });
     assert.ok((await recover(ids.toReversed())).bytes.length > 0, 'in any order');
   });

@@ -8,7 +8,7 @@ import { runRound } from '#node/admin/features/system/drill/drill-round.ts';
 import { type Endpoint, probe } from '#node/admin/features/system/drill/probe.ts';
 import { runHostAction } from '#node/admin/features/system/host/local-host.ts';
 import { createDrillResponder } from '#node/platform/http/drill-responder.ts';
-import { followRunLevel, readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
+import { readRunLevel, watchRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const TIMING = { intervalMs: 10, requiredResponses: 4, limitMs: 1500 };
@@ -96,7 +96,7 @@ describe('a round of the failover drill', () => {
     answerer = () => 'other';
     const running = round();
     const startMs = Date.now();
-    const follow = followRunLevel(real.parts.layout, real.parts.log);
+    const follow = watchRunLevel(real.parts.layout, real.parts.log);
     const levelsAt = (atMs: number): string[] => {
       const now = t.mock.method(Date, 'now', () => atMs);
       const levels = [level(), follow(), `${respond(self, {}).status}`];

@@ -30,7 +30,7 @@ async function gatewayWith(t: TestContext, written: object) {
   const challenges = createChallengeServer({
     settings,
     gateways: { queryAll: async () => [] },
-    others: { adminRequest: () => assert.fail('there is no other gateway') },
+    peerProxy: { adminRequest: () => assert.fail('there is no other gateway') },
   });
   const { keyAuthorization } = challenges;
   const backend = await servePublicKeys(

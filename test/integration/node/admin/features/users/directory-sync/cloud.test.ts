@@ -41,7 +41,7 @@ const deps = () => ({
   pause: async (ms: number) => stage.advance(ms),
   fetch: {
     searchDirectory: () => assert.fail('LDAP is not used here'),
-    changeDirectory: () => assert.fail('LDAP is not used here'),
+    modifyDirectory: () => assert.fail('LDAP is not used here'),
     exchange(request: ExchangeRequest) {
       assert.equal(new URL(request.url).origin, cloud.url);
       return guardedExchange(request, parseAllowedRanges(['127.0.0.0/8']));

@@ -78,7 +78,7 @@ before(async () => {
       fork: () => assert.fail(),
     },
     fetch: {
-      changeDirectory: () => assert.fail('nothing is written here'),
+      modifyDirectory: () => assert.fail('nothing is written here'),
       exchange: () => assert.fail('only LDAP is used here'),
       async searchDirectory(asked: DirectorySearch) {
         const most = asked.attributes.includes('userCertificate') ? certificateBytesMax : asked.bytesMax;
@@ -372,7 +372,12 @@ describe('mail client certificates in the directory', () => {
     });
 
     it("are not used for a colleague whose address looks like their owner's with a tag", async () => {
-      const mark = { type: 'ChooseTagMark', target: 'example.org', mark: '-', at: Date.now() } as const;
+      const mark = {
+        type: 'SetSubaddressSeparator',
+        target: 'example.org',
+        mark: '-',
+        at: Date.now(),
+      } as const;
       await execute(
         stage.gateway.ports.ledger,
         keyAssignmentDecider,
@@ -430,7 +435,7 @@ describe('mail client certificates in the directory', () => {
         certificate: certificate.sha256,
         signedAtMs: null,
         replyCertificate: { certificate: certificate.der, others: [] },
-        mail: { spoolId: 'mail', messageId: null },
+        messageRef: { spoolId: 'mail', messageId: null },
       });
       await Promise.all(pendingImports.values());
       const [kept] = models.certificates.listByAddress(address);

@@ -72,7 +72,7 @@ before(async () => {
     ].join(''),
   );
   const fetch = {
-    changeDirectory: () => assert.fail('nothing is written here'),
+    modifyDirectory: () => assert.fail('nothing is written here'),
     exchange: () => assert.fail('only LDAP is used here'),
     async searchDirectory(wanted: DirectorySearch) {
       network.questions += 1;

@@ -54,7 +54,7 @@ let stage: RealParts;
 let slapd: Slapd;
 let directories: DirectoriesService;
 const fetch = {
-  changeDirectory: () => assert.fail('nothing is written here'),
+  modifyDirectory: () => assert.fail('nothing is written here'),
   exchange: () => assert.fail('only LDAP is used here'),
   searchDirectory: (wanted: DirectorySearch) => searchDirectory(wanted, parseAllowedRanges(['127.0.0.0/8'])),
 };

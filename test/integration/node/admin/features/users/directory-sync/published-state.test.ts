@@ -40,7 +40,7 @@ before(async () => {
       `dn: cn=Board,${LDAP_BASE}\nobjectClass: groupOfNames\nmember: ${JO}\n\n`,
   );
   const fetch = {
-    changeDirectory: () => assert.fail('nothing is written here'),
+    modifyDirectory: () => assert.fail('nothing is written here'),
     exchange: () => assert.fail('only LDAP is used here'),
     searchDirectory: async (wanted: DirectorySearch) =>
       isUp

@@ -29,10 +29,10 @@ import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { querySource } from '#node/pki/key-search/sources.ts';
 import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
-import { changeDirectory, searchDirectory } from '#node/platform/fetch/directory.ts';
+import { modifyDirectory, searchDirectory } from '#node/platform/fetch/directory.ts';
 import type {
   DirectoryChangeResult,
-  DirectoryChanges,
+  DirectoryModifyRequest,
   DirectoryResult,
   DirectorySearch,
   FetchPort,
@@ -111,7 +111,7 @@ let stage: RealParts;
 let directory: DirectoryService;
 before(async () => {
   [samba, stage] = await Promise.all([startSamba(LDIF), realParts()]);
-  const fetch = { searchDirectory: search, changeDirectory: change };
+  const fetch = { searchDirectory: search, modifyDirectory: change };
   directory = directoryService({
     ...stage.parts,
     fetch,
@@ -122,8 +122,8 @@ after(() => Promise.all([samba?.stop(), stage?.stop()]));
 
 const loopback = parseAllowedRanges(['127.0.0.0/8']);
 const search = (wanted: DirectorySearch): Promise<DirectoryResult> => searchDirectory(wanted, loopback);
-const change = (wanted: DirectoryChanges): Promise<DirectoryChangeResult> =>
-  changeDirectory(wanted, loopback);
+const change = (wanted: DirectoryModifyRequest): Promise<DirectoryChangeResult> =>
+  modifyDirectory(wanted, loopback);
 
 const asked = (over: Partial<ServerRequest> = {}): ServerRequest => ({
   server: samba.secureUrl,
@@ -261,8 +261,8 @@ describe("users' certificates in Active Directory", () => {
     const source = keySourceSchema.parse({ name: 'ad', kind: 'ldap', server, authority, user });
     const fetch = { searchDirectory: search } as FetchPort;
     const answer = await querySource(source, keys, { fetch, address: ALICE, timeoutMs: 10_000 });
-    assert.equal(answer.kind, 'answered');
-    const certificates = answer.kind === 'answered' ? answer.found.certificates : [];
+    assert.equal(answer.kind, 'success');
+    const certificates = answer.kind === 'success' ? answer.found.certificates : [];
     const ours = certificates.filter((file) => !OTHER.equals(file));
     return [certificates.length - ours.length, ours.flatMap((file) => readCertificateFile(file)).length];
   }
@@ -305,7 +305,7 @@ describe("users' certificates in Active Directory", () => {
 
   it('are written at each synchronisation, and never read back as mail client certificates', async () => {
     const { models } = stage.parts;
-    const fetch = { searchDirectory: search, changeDirectory: change, exchange: () => assert.fail() };
+    const fetch = { searchDirectory: search, modifyDirectory: change, exchange: () => assert.fail() };
     const directories = directoriesService({ ...stage.parts, fetch, readScheduler: createReadScheduler() });
     const { server, authority } = asked();
     const set = (over: object) => {
@@ -339,7 +339,11 @@ describe("users' certificates in Active Directory", () => {
 
   it('are never written without TLS', async () => {
     const { server: _, ...rest } = asked();
-    const end = await change({ ...rest, server: samba.url, changes: [] } as unknown as DirectoryChanges);
+    const end = await change({
+      ...rest,
+      server: samba.url,
+      changes: [],
+    } as unknown as DirectoryModifyRequest);
     assert.equal(end.kind, 'refused');
   });
 });

@@ -25,7 +25,7 @@ before(async () => {
   const fetch = {
     searchDirectory: (wanted: DirectorySearch) =>
       searchDirectory(wanted, parseAllowedRanges(['127.0.0.0/8'])),
-    changeDirectory: async () => assert.fail(),
+    modifyDirectory: async () => assert.fail(),
   };
   const directoryCache = createDirectoryCache({ ...stage.parts, fetch });
   directory = directoryService({ ...stage.parts, fetch, directoryCache });

@@ -22,7 +22,7 @@ const fileOf = (text: string, list = '') => ({
   list,
   isPartial: false,
 });
-const commit = (confirmed = false) => ({ by: stage.by('cli'), confirmed });
+const commit = (confirmed = false) => ({ actor: stage.by('cli'), confirmed });
 const nameOf = (address: string) => stage.parts.models.users.findEnrolled(address)?.name;
 
 describe('a file of users', () => {

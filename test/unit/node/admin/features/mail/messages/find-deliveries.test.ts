@@ -5,7 +5,7 @@ import { findDeliveries } from '#node/admin/features/mail/messages/find-deliveri
 import { withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
 import {
   type DecisionRecord,
-  type MailParts,
+  type MessageRecords,
   NO_PARTS,
 } from '#node/admin/features/mail/messages/trace-records.ts';
 
@@ -18,15 +18,15 @@ const decided = (recipient: string, deliverTo: string[], ciphertexts?: string[])
     recipients: [{ recipient, copies: deliverTo.map((to) => ({ deliverTo: to })) }],
   }) as DecisionRecord;
 
-const partsOf = (...records: DecisionRecord[]): MailParts =>
+const partsOf = (...records: DecisionRecord[]): MessageRecords =>
   withRecords(
     NO_PARTS,
-    records.map((record) => ({ of: 'protect', spoolId: '', record })),
+    records.map((record) => ({ source: 'protect', spoolId: '', record })),
   );
 
 /** Each gateway finds all its messages, one a page. Null stands for one that does not respond. */
 const cluster =
-  (...gateways: (MailParts[] | null)[]): QueryGateways =>
+  (...gateways: (MessageRecords[] | null)[]): QueryGateways =>
   async (query) =>
     gateways.map((all, node) => {
       const mails = (all ?? []).map((parts, i) => ({ spoolId: `${node}.${i}`, parts }));
@@ -47,9 +47,9 @@ const recipientsIn = async (gateways: QueryGateways): Promise<string[]> =>
 describe('the deliveries of encrypted data', () => {
   it('are found on every gateway and page', async () => {
     const [a, b, c] = ['a', 'b', 'c'].map((name) => partsOf(decided(name, [name], [DIGEST]))) as [
-      MailParts,
-      MailParts,
-      MailParts,
+      MessageRecords,
+      MessageRecords,
+      MessageRecords,
     ];
     assert.deepEqual(await recipientsIn(cluster([], [a, b], [c])), ['a', 'b', 'c']);
   });

@@ -42,7 +42,7 @@ describe('a message file', () => {
       } as const;
       const request = {
         mail,
-        candidate: { owner: null, book: DEFAULT_RULE_SET },
+        candidate: { owner: null, ruleSet: DEFAULT_RULE_SET },
         hostname: 'gw.example',
         atMs: 0,
       };

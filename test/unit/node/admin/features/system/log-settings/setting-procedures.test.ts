@@ -23,7 +23,7 @@ function createGateway() {
     guard: {
       isGuarded: () => true,
       protectsContent: () => false,
-      withApproval({ act }: { act: string }, _by: unknown, run: () => Promise<unknown>) {
+      withApproval({ kind: act }: { kind: string }, _by: unknown, run: () => Promise<unknown>) {
         approvals.push(act);
         return run();
       },

@@ -45,7 +45,7 @@ export interface SpoolFolders {
   readonly publicKey: SpoolPublicKey;
 }
 
-export class IncomingMail {
+export class IncomingSpoolFile {
   readonly spoolId: string;
   readonly #folders: SpoolFolders;
   readonly #path: string;
@@ -91,11 +91,11 @@ export class IncomingMail {
   }
 
   /** Rejects with the error of the file system or of `sideTask`, leaving nothing of the message behind. */
-  async commit(header: SealedHeader, sideTask: SpoolingHook | null = null): Promise<void> {
+  async commit(header: SealedHeader, hook: SpoolingHook | null = null): Promise<void> {
     const target = `${this.#folders.ready}/${this.spoolId}${SPOOL_FILE_SUFFIX}`;
     try {
-      if (this.#file === null) await this.#writeSmall(header, sideTask);
-      else await this.#finishLarge(this.#file, header, sideTask);
+      if (this.#file === null) await this.#writeSmall(header, hook);
+      else await this.#finishLarge(this.#file, header, hook);
       // While syncs are failing, find out before `protect` can see the message. Otherwise each retry could be delivered.
       if (this.#folders.readySync.isFailing) await this.#folders.readySync.sync();
       renameSync(this.#path, target);
@@ -112,19 +112,19 @@ export class IncomingMail {
     }
   }
 
-  async #writeSmall(header: SealedHeader, sideTask: SpoolingHook | null): Promise<void> {
+  async #writeSmall(header: SealedHeader, hook: SpoolingHook | null): Promise<void> {
     const buffered = this.#buffered;
     this.#buffered = [];
     await endOfTick();
     const sealedBytes = Buffer.concat(this.#sealer.sealAll(header, buffered));
     const writing = writeSynced(this.#path, sealedBytes, this.#folders.spares);
-    await (sideTask === null ? writing : awaitBoth(writing, sideTask(sealedBytes.length, sealedBytes)));
+    await (hook === null ? writing : awaitBoth(writing, hook(sealedBytes.length, sealedBytes)));
   }
 
   async #finishLarge(
     opening: Promise<FileHandle>,
     header: SealedHeader,
-    sideTask: SpoolingHook | null,
+    hook: SpoolingHook | null,
   ): Promise<void> {
     this.#buffer(this.#sealer.end());
     this.#flush();
@@ -137,7 +137,7 @@ export class IncomingMail {
       if (this.#failure !== null) throw this.#failure;
       const { size } = fstatSync(file.fd);
       const syncing = syncOpenFile(file.fd, this.#path, 'fdatasync');
-      await (sideTask === null ? syncing : awaitBoth(syncing, sideTask(size, null)));
+      await (hook === null ? syncing : awaitBoth(syncing, hook(size, null)));
     } finally {
       file.close().catch(() => {}); // It is synced or abandoned, so a close error loses nothing.
     }
@@ -195,8 +195,8 @@ export class IncomingMail {
 }
 
 /** Waits for both even if one fails, so that nothing still uses the file when the caller removes it. */
-async function awaitBoth(writing: Promise<void>, sideTask: Promise<void>): Promise<void> {
-  for (const result of await Promise.allSettled([writing, sideTask])) {
+async function awaitBoth(writing: Promise<void>, hookResult: Promise<void>): Promise<void> {
+  for (const result of await Promise.allSettled([writing, hookResult])) {
     if (result.status === 'rejected') throw result.reason;
   }
 }

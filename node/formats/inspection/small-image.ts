@@ -6,7 +6,7 @@ const BANNER = { heightMax: 500, ratioMin: 3, widthMax: 2000 };
 /** For formats whose dimensions are not read. */
 const BYTES_MAX = 16 * 1024;
 
-export function isSmallPicture(bytes: Buffer, type: string): boolean {
+export function isSmallImage(bytes: Buffer, type: string): boolean {
   const size = bytes.length < 24 ? null : readDimensions(bytes, type);
   if (size === null) return bytes.length <= BYTES_MAX;
   const [width, height] = size;

@@ -6,7 +6,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
-import type { UndecidedAuthority } from '#ui/api/types.ts';
+import type { PendingCa } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink } from '#ui/components/address-link.tsx';
 import { Time } from '#ui/components/format.tsx';
@@ -20,7 +20,7 @@ import { BulkTrustButton, Fingerprint, TrustButton } from '../trust-button.tsx';
 
 const DECISIONS = ['trusted', 'distrusted'] as const;
 
-export function UndecidedCard() {
+export function PendingCasCard() {
   const { t } = useTranslation();
   const canDecide = useCan()('authorities.decide');
   const [openId, setOpenId] = useState<string>();
@@ -28,7 +28,7 @@ export function UndecidedCard() {
   if (!data?.length) return <LoadFailure title={t('undecided.title')} error={error} />;
   const openRow = data.find(({ id }) => id === openId);
   const procedure = api.authorities.decide;
-  const renderButtons = ({ id, name }: UndecidedAuthority) =>
+  const renderButtons = ({ id, name }: PendingCa) =>
     canDecide &&
     DECISIONS.map((trust) => (
       <TrustButton key={trust} id={id} name={name} trust={trust} procedure={procedure} isPending />
@@ -77,7 +77,7 @@ export function UndecidedCard() {
   );
 }
 
-function Details({ row }: { row: UndecidedAuthority }) {
+function Details({ row }: { row: PendingCa }) {
   const { t } = useTranslation();
   return (
     <DataList labelWidth={140}>

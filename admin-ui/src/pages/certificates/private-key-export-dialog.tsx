@@ -13,7 +13,7 @@ import { useForm } from '#ui/components/use-form.ts';
 
 const PASSWORD_CHARS_MIN = 8; // The server's minimum for a private key file.
 
-interface PrivateFileDialogProps {
+interface PrivateKeyExportDialogProps {
   readonly opened: boolean;
   readonly title: string;
   readonly explanation: string;
@@ -35,7 +35,7 @@ function useApproval(keyIds: string, opened: boolean): 'not-needed' | 'required'
   return ownRequests.some(({ state }) => state === 'waiting') ? 'waiting' : 'required';
 }
 
-export function PrivateFileDialog(props: PrivateFileDialogProps) {
+export function PrivateKeyExportDialog(props: PrivateKeyExportDialogProps) {
   const { t } = useTranslation();
   const redirectForApproval = useApprovalRedirect();
   const form = useForm({ password: '' });

@@ -26,7 +26,7 @@ export interface TamperPorts {
   readonly timeoutMs: number;
 }
 
-export class TamperWatch {
+export class TamperMonitor {
   readonly #ports: TamperPorts;
   readonly #verifiedRevisions = new Map<Position, bigint>();
   readonly #suspects = new Map<Position, KeyValue | null>();
@@ -148,8 +148,11 @@ export class TamperWatch {
     const { events, blobs } = buildGroupPuts([{ event: local, record: encodeRecord(local) }]);
     await new BlobWriter(quorum).put(blobs, { timeoutMs });
     const compare = [{ key: eventKey(local.position), modRevision: revision }];
-    const { succeeded, revision: repaired } = await quorum.txn({ compare, success: events }, { timeoutMs });
-    if (succeeded) this.markVerified(local.position, repaired);
+    const { succeeded, revision: restoredRevision } = await quorum.txn(
+      { compare, success: events },
+      { timeoutMs },
+    );
+    if (succeeded) this.markVerified(local.position, restoredRevision);
   }
 }
 

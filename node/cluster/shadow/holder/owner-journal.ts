@@ -36,7 +36,7 @@ interface AdoptionRecord {
   readonly unclaimed?: boolean | undefined;
 }
 
-export class OwnerNotes {
+export class OwnerJournal {
   readonly #progressFile: SyncedLines;
   readonly #adoptedFile: SyncedLines;
   readonly #progress = new Map<string, Progress>();

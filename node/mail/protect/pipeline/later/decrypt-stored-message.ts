@@ -38,7 +38,7 @@ export interface DecryptedMessage extends PolicyContext<PolicySnapshot> {
   readonly outcome: DecryptionOutcome;
 }
 
-export async function decryptOldMessage(
+export async function decryptStoredMessage(
   { content, recipient, header, resolveKeys, policy }: OldMessage,
   requestFacts: RequestFacts<PolicySnapshot>,
   ports: UnwrapPorts,
@@ -49,7 +49,7 @@ export async function decryptOldMessage(
     ...header,
     envelope: {
       ...header.envelope,
-      sender: from.ok ? from.address.text : null,
+      sender: from.ok ? from.addressError.text : null,
       recipients: [{ address: recipient, notify: ['NEVER'] }],
       dsn: {},
     },
@@ -65,7 +65,7 @@ export async function decryptOldMessage(
   const mail = await decryptMessage(
     context.mail,
     { ...context.facts, recipients },
-    () => policy ?? context.getPolicy(recipient).book.book,
+    () => policy ?? context.getPolicy(recipient).ruleSet.source,
     { ...ports, callMain: withoutLearning(ports.callMain) },
     resolveKeys ?? (async () => recipients[0]!),
   );
@@ -76,7 +76,7 @@ export async function decryptOldMessage(
 
 /** An old message must not bring back a sender's old keys or algorithms. */
 const withoutLearning = (callMain: CallMain): CallMain =>
-  withOverrides(callMain, { announceSigner: () => null, sentKey: () => null });
+  withOverrides(callMain, { announceSigner: () => null, recordReceivedKey: () => null });
 
 function toOutcome({ layers, encryption }: Verdict): DecryptionOutcome {
   if (encryption === 'none') return 'not-encrypted';

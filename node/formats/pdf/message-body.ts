@@ -17,7 +17,7 @@ import { htmlToBlocks } from './html/html-blocks.ts';
 import { LinkNotes } from './html/link-notes.ts';
 import { buildInvitationRows } from './invitation.ts';
 import { BODY_STYLE, GREY, LIGHT_GREY, paragraph, QUOTE_BOX, textRun } from './layout/styles.ts';
-import { imagePlaceholder, MailPictures } from './mail-pictures.ts';
+import { imagePlaceholder, MessageImages } from './message-images.ts';
 import { headingTable } from './template-pages.ts';
 import { linkify, linkStyle } from './text/links.ts';
 import { gap } from './text/model.ts';
@@ -65,11 +65,11 @@ function expandTabs(line: string): string {
   return out.replace(/ {2,}|^ /g, (spaces) => '\u00a0'.repeat(spaces.length));
 }
 
-export interface MailBody {
+export interface MessageBody {
   readonly blocks: readonly Block[];
   /** The list of link targets. */
   readonly links: readonly Block[];
-  readonly shownPictures: ReadonlySet<MimeEntity>;
+  readonly displayedImages: ReadonlySet<MimeEntity>;
   readonly truncatedTexts: readonly MimeEntity[];
 }
 
@@ -89,20 +89,20 @@ export interface BodyStyle {
   readonly height: number;
 }
 
-export function buildMailBody(octets: Octets, content: MessageContent, bodyStyle: BodyStyle): MailBody {
+export function buildMessageBody(octets: Octets, content: MessageContent, bodyStyle: BodyStyle): MessageBody {
   const writer = new BodyWriter(octets, bodyStyle);
   const blocks = writer.convert(content);
   return {
     blocks,
     links: linkList(writer.links.targets, bodyStyle.labels),
-    shownPictures: writer.pictures.shown,
+    displayedImages: writer.images.shown,
     truncatedTexts: writer.truncatedTexts,
   };
 }
 
 class BodyWriter {
   readonly links = new LinkNotes();
-  readonly pictures: MailPictures;
+  readonly images: MessageImages;
   readonly truncatedTexts: MimeEntity[] = [];
   readonly #octets: Octets;
   readonly #style: BodyStyle;
@@ -111,13 +111,13 @@ class BodyWriter {
   constructor(octets: Octets, bodyStyle: BodyStyle) {
     this.#octets = octets;
     this.#style = bodyStyle;
-    this.pictures = new MailPictures(octets);
+    this.images = new MessageImages(octets);
   }
 
   convert(content: MessageContent): Block[] {
     const blocks: Block[] = [];
     for (const part of content.displayed) {
-      if (part.kind === 'mail') blocks.push(...this.#convertForwarded(part.content));
+      if (part.kind === 'message') blocks.push(...this.#convertForwarded(part.content));
       else if (part.kind === 'picture') blocks.push(...this.#convertPicture(part.entity));
       else if (part.kind === 'invitation') blocks.push(...this.#convertInvitation(part.entity));
       else blocks.push(...this.#convertText(part.entity, content));
@@ -135,8 +135,8 @@ class BodyWriter {
         height,
         links: this.links,
         placeholder: (source, alt) =>
-          imagePlaceholder(findPartByCid(source.trim(), content.pictures), alt, labels),
-        resolveImage: (source) => this.pictures.find(source, content.pictures),
+          imagePlaceholder(findPartByCid(source.trim(), content.inlineImages), alt, labels),
+        resolveImage: (source) => this.images.find(source, content.inlineImages),
       });
       if (isTruncated || converted.isTruncated) this.truncatedTexts.push(entity);
       return converted.blocks;
@@ -148,9 +148,9 @@ class BodyWriter {
   }
 
   #convertPicture(entity: MimeEntity): Block[] {
-    if (this.pictures.shown.has(entity)) return []; // Already shown in the text.
+    if (this.images.shown.has(entity)) return []; // Already shown in the text.
     this.#imageBytes += entity.end - entity.bodyStart;
-    const image = this.#imageBytes > DISPLAYED_IMAGES_BYTES_MAX ? null : this.pictures.loadPart(entity);
+    const image = this.#imageBytes > DISPLAYED_IMAGES_BYTES_MAX ? null : this.images.loadPart(entity);
     if (image === null) {
       const remark = imagePlaceholder(entity, '', this.#style.labels);
       return [gap(PART_GAP), paragraph([textRun(remark, { ...BODY_STYLE, italic: true, colour: GREY })])];
@@ -176,7 +176,7 @@ class BodyWriter {
       { kind: 'rule', colour: LIGHT_GREY, width: 1 },
       gap(PART_GAP),
       paragraph([textRun(labels.forwarded, { ...BODY_STYLE, sizePt: 9.5, colour: GREY })]),
-      paragraph([textRun(content.heading.subject || labels.noSubject, title)], { tag: 'H2' }),
+      paragraph([textRun(content.headers.subject || labels.noSubject, title)], { tag: 'H2' }),
       gap(4),
       headingTable(buildForwardedRows(content, language, labels)),
       gap(PART_GAP),

@@ -18,7 +18,7 @@ export const TOTAL_PICTURE_BYTES_MAX = 40_000_000;
 export const PICTURES_MAX = 300;
 const DATA_URL = /^data:image\/[\w.+-]+;base64,/i;
 
-export class MailPictures {
+export class MessageImages {
   /** The parts that appear on a page. */
   readonly shown = new Set<MimeEntity>();
   readonly #octets: Octets;
@@ -39,7 +39,7 @@ export class MailPictures {
   }
 
   loadPart(entity: MimeEntity): PdfImage | null {
-    const image = this.#loadCached(entity, () => readPictureBytes(this.#octets, entity));
+    const image = this.#loadCached(entity, () => readImageBytes(this.#octets, entity));
     if (image !== null) this.shown.add(entity);
     return image;
   }
@@ -68,7 +68,7 @@ export function imagePlaceholder(part: MimeEntity | undefined, alt: string, labe
 }
 
 /** Returns null if the image is too large to show. */
-export function readPictureBytes(octets: Octets, entity: MimeEntity): Buffer | null {
+export function readImageBytes(octets: Octets, entity: MimeEntity): Buffer | null {
   const chunks: Uint8Array[] = [];
   let sizeBytes = 0;
   for (const chunk of decodedBody(octets, entity)) {

@@ -46,14 +46,14 @@ export interface OutlinePart {
   } | null;
 }
 
-export interface MailOutline {
+export interface MessageOutline {
   readonly fields: readonly { readonly name: string; readonly value: string }[];
   readonly parts: readonly OutlinePart[];
   /** There are more parts than are listed. */
   readonly isCut: boolean;
 }
 
-export function buildOutline(octets: Octets, root: MimeEntity): MailOutline {
+export function buildOutline(octets: Octets, root: MimeEntity): MessageOutline {
   const fields = root.header.fields
     .filter(({ key }) => TRACE_FIELDS.has(key))
     .slice(0, FIELDS_MAX)

@@ -42,10 +42,10 @@ const stateSchema = z.strictObject({
 });
 type State = z.infer<typeof stateSchema>;
 
-export interface ReplacementRequest {
+export interface RotationRequest {
   readonly replacement: string;
-  /** The series of the cluster secrets to start. */
-  readonly series: number;
+  /** The version of the cluster secrets to start. */
+  readonly keyVersion: number;
   /** The gateways that may hold the new key. */
   readonly holders: readonly ClusterKeyHolder[];
   /** Where to store the new key. Null keeps the current location. */
@@ -53,7 +53,7 @@ export interface ReplacementRequest {
 }
 
 /** Runs this process's rotations, one at a time. */
-export class KeyReplacer {
+export class KeyRotator {
   readonly #vault: VaultPort;
   readonly #clusterKey: ClusterKey;
   readonly #secrets: ClusterSecrets;
@@ -68,7 +68,7 @@ export class KeyReplacer {
   }
 
   /** Returns the number of values that this call rewrapped. */
-  run(request: ReplacementRequest): Promise<number> {
+  run(request: RotationRequest): Promise<number> {
     return this.#lock.run(() =>
       this.#rotate(request).finally(() => {
         this.progress = null;
@@ -76,8 +76,8 @@ export class KeyReplacer {
     );
   }
 
-  async #rotate(request: ReplacementRequest): Promise<number> {
-    const { replacement, series: keyVersion, holders, moveTo } = request;
+  async #rotate(request: RotationRequest): Promise<number> {
+    const { replacement, keyVersion, holders, moveTo } = request;
     await this.#clusterKey.refresh();
     let state = (await this.#readState(replacement)) ?? (await this.#distributeNewKey(request));
     if (state.phase === 'switch') state = await this.#activateNewKey(state, holders);
@@ -107,7 +107,7 @@ export class KeyReplacer {
     return state;
   }
 
-  async #distributeNewKey({ replacement, holders, moveTo }: ReplacementRequest): Promise<State> {
+  async #distributeNewKey({ replacement, holders, moveTo }: RotationRequest): Promise<State> {
     const storeKind = moveTo ?? this.#clusterKey.storeKind;
     // Includes the holders, because one removed since the last attempt may know that attempt's key.
     const purpose = JSON.stringify([replacement, storeKind, ...holders.map(({ node }) => node)]);

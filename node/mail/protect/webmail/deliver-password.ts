@@ -18,19 +18,21 @@ import type { MailboxRequest } from '../pipeline/contracts/requests.ts';
 import { sendPasswordBySms } from '../sms/send-password.ts';
 import type { Sms } from '../sms/sms.ts';
 
-export interface HandOverPorts extends AccountPorts, Pick<ProtectContext, 'node' | 'feed' | 'nowMs' | 'log'> {
+export interface PasswordDeliveryPorts
+  extends AccountPorts,
+    Pick<ProtectContext, 'node' | 'feed' | 'nowMs' | 'log'> {
   readonly models: ProtectContext['models'];
   readonly ledger: AccountPorts['ledger'] &
     Pick<LedgerPort, 'head'> & { readonly offline: Pick<LedgerPort['offline'], 'status'> };
-  readonly keys: AccountPorts['keys'] & Pick<KeysPort, 'signMessengerOrder'>;
+  readonly keys: AccountPorts['keys'] & Pick<KeysPort, 'signMessengerRequest'>;
   readonly pdfKeys: Pick<PdfKeysPort, 'webmailPassword'>;
   readonly fetch: Pick<FetchPort, 'post'>;
   readonly outbox: Pick<Outbox, 'record' | 'has'>;
 }
 
 /** Returns false if the messenger did not accept it, and true if it did or there is nothing to send. */
-export async function handOverPassword(
-  ports: HandOverPorts,
+export async function deliverMailboxPassword(
+  ports: PasswordDeliveryPorts,
   account: WebmailAccount,
   sender: string,
 ): Promise<boolean> {
@@ -62,7 +64,7 @@ export async function handOverPassword(
 
 /** Returns whether the password has gone by SMS. Only the message for which it was generated (`spoolId`) sends it. */
 export async function sendMailboxPasswordBySms(
-  ports: HandOverPorts & { readonly sms: Sms },
+  ports: PasswordDeliveryPorts & { readonly sms: Sms },
   account: WebmailAccount,
   { sender, spoolId, language }: Pick<MailboxRequest, 'sender' | 'spoolId' | 'language'>,
 ): Promise<boolean> {
@@ -77,8 +79,8 @@ export async function sendMailboxPasswordBySms(
     sender,
     recipient: address,
     language: resolvePartnerLanguage(ports.models, account, sender, language),
-    isHandedOver: handedOver,
+    isDelivered: handedOver,
     password: () => ports.pdfKeys.webmailPassword({ stream, version: password }),
-    handOverFact: { of: 'webmail-account', address, suffix, command, meta },
+    deliveryFact: { of: 'webmail-account', address, suffix, command, meta },
   });
 }

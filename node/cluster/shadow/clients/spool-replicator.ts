@@ -8,7 +8,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { createIpcClient, type IpcClient } from '#node/platform/ipc/client.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import type { SpoolingHook } from '#node/storage/spool/incoming-mail.ts';
+import type { SpoolingHook } from '#node/storage/spool/incoming-spool-file.ts';
 import { SpoolError } from '#node/storage/spool/spool-writer.ts';
 import type { CopyReply, CopyRequest, ShadowCalls } from '../protocol/local-protocol.ts';
 import { watchSpoolPolicy } from '../protocol/spool-policy.ts';
@@ -17,15 +17,15 @@ import { COPY_BYTES_PER_MS, COPY_TIMEOUT_MS, QUERY_TIMEOUT_MS } from '../protoco
 /** A standalone gateway is always in its first epoch. */
 const STANDALONE_EPOCH = 1;
 
-export interface SecondCopy {
+export interface SpoolReplicator {
   /** The node and epoch used in the ids of new messages. */
   idPrefix(): { readonly node: string; readonly epoch: number };
   /** False while the gateway is leaving the cluster, and after it was removed. */
-  accepting(): boolean;
-  /** Startup check: `accepting` is up to date, and a message would get its copy if one is required. */
+  isAccepting(): boolean;
+  /** Startup check: `isAccepting` is up to date, and a message would get its copy if one is required. */
   isReady(): Promise<boolean>;
   /** True while a copy is required but no gateway is available to store it, or `peer` is down. Never rejects. */
-  lacksHolder(): Promise<boolean>;
+  lacksReplicaTarget(): Promise<boolean>;
   /** The hook for `SpoolWriter.commit`, which rejects with SpoolError `not-copied`. Null if no copy is needed. */
   spoolingHook(spoolId: string): SpoolingHook | null;
   close(): void;
@@ -36,7 +36,7 @@ const rejectWhileDraining: SpoolingHook = async () => {
   throw new SpoolError('not-copied', 'this gateway is handing over its messages');
 };
 
-export function createSecondCopy(layout: Layout, node: string, log: Log): SecondCopy {
+export function createSpoolReplicator(layout: Layout, node: string, log: Log): SpoolReplicator {
   const policy = watchSpoolPolicy(layout.spoolPolicy, (error) =>
     log.error({ error: error.message }, 'policy of the cluster not read'),
   );
@@ -45,11 +45,11 @@ export function createSecondCopy(layout: Layout, node: string, log: Log): Second
     policy.current()?.shadow !== 'require' || (await peer.call('canCopy', null).catch(() => false));
   return {
     idPrefix: () => policy.current() ?? { node, epoch: STANDALONE_EPOCH },
-    accepting: () => policy.current()?.accepting ?? true,
-    async lacksHolder() {
+    isAccepting: () => policy.current()?.accepting ?? true,
+    async lacksReplicaTarget() {
       if (policy.current()?.shadow !== 'require') return false;
-      const lacksHolder = peer.call('lacksHolder', null).catch(() => true);
-      return withTimeout(lacksHolder, QUERY_TIMEOUT_MS, () => true);
+      const lacksTarget = peer.call('lacksReplicaTarget', null).catch(() => true);
+      return withTimeout(lacksTarget, QUERY_TIMEOUT_MS, () => true);
     },
     async isReady() {
       if (policy.current() === null) return true;
@@ -57,7 +57,7 @@ export function createSecondCopy(layout: Layout, node: string, log: Log): Second
       const accepting = await peer.call('accepting', null).catch(() => null);
       if (accepting !== policy.current()?.accepting) return false;
       if (!accepting) return true;
-      return (await isCopyPossible()) && !(await this.lacksHolder());
+      return (await isCopyPossible()) && !(await this.lacksReplicaTarget());
     },
     spoolingHook(spoolId) {
       const { shadow: mode = 'off', accepting = true } = policy.current() ?? {};

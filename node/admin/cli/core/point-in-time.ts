@@ -1,16 +1,16 @@
 /** Points in the history of the event log, for `--at` and the audit commands. */
-import { MomentError, parseMoment } from '#node/admin/audit/moment.ts';
+import { PointInTimeError, parsePointInTime } from '#node/admin/audit/point-in-time.ts';
 import type { Api } from '#node/admin/client/api.ts';
 import { UsageError } from './command.ts';
 import { formatTime } from './output.ts';
 import { parseTime, valueType } from './values.ts';
 
-export const moment = valueType('TIME|POSITION', (text) => {
+export const pointInTimeValue = valueType('TIME|POSITION', (text) => {
   const atMs = parseTime(text);
   try {
-    return atMs === null ? parseMoment(text) : { atMs };
+    return atMs === null ? parsePointInTime(text) : { atMs };
   } catch (error) {
-    if (!(error instanceof MomentError)) throw error;
+    if (!(error instanceof PointInTimeError)) throw error;
     throw new UsageError(`${text} is neither a position nor a time such as 2026-11-23T20:00:00Z`);
   }
 });

@@ -3,7 +3,7 @@ import type { CertificateRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 
 /** Returns a check for whether the operator's roles cover this kind of certificate. */
-export function useMayChange(): (kind: CertificateRow['kind']) => boolean {
+export function useCanChangeCertificate(): (kind: CertificateRow['kind']) => boolean {
   const can = useCan();
   return (kind) => can(kind === 'authority' ? 'certificates.chooseFirstUse' : 'certificates.createKeys');
 }

@@ -17,7 +17,7 @@ const PAGES = {
   'own-list': { to: '/certificates/authorities', requires: 'authorities.list', label: 'renew' },
 } as const;
 
-export function RemedyButton({ row, onImport }: { row: ExpiringRow; onImport(): void }) {
+export function RenewalButton({ row, onImport }: { row: ExpiringRow; onImport(): void }) {
   const { t } = useTranslation();
   const can = useCan();
   const { what: kind, id, name, isImported } = row;

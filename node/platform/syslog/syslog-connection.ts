@@ -33,7 +33,7 @@ export interface SyslogMessage {
   readonly text: string;
 }
 
-export interface SyslogLink {
+export interface SyslogConnection {
   send(messages: readonly SyslogMessage[]): Promise<void>;
   /** Flushes and closes. */
   end(): Promise<void>;
@@ -67,12 +67,15 @@ function encodeMessage(settings: SyslogSettings, message: SyslogMessage): Buffer
   return Buffer.from(`${head} - ${message.kind} - ${truncate(message.text)}`);
 }
 
-export async function openSyslog(address: SyslogAddress, settings: SyslogSettings): Promise<SyslogLink> {
+export async function openSyslog(
+  address: SyslogAddress,
+  settings: SyslogSettings,
+): Promise<SyslogConnection> {
   if (address.transport === 'unix') return openLogger(address.path, settings);
   const { transport, host, port } = address;
   if (transport === 'udp') return openUdp(host, port, settings);
   const socket = transport === 'tls' ? await secureSocket(host, port, settings) : connect({ host, port });
-  const link = createStreamLink(socket, (message) => {
+  const link = createStreamConnection(socket, (message) => {
     const bytes = encodeMessage(settings, message);
     return [Buffer.from(`${bytes.length} `), bytes];
   });
@@ -140,7 +143,10 @@ function destroyIfStalled<T>(stream: Writable, work: Promise<T>): Promise<T> {
   return work.finally(() => clearTimeout(timer));
 }
 
-function createStreamLink(stream: Writable, frame: (message: SyslogMessage) => Buffer[]): SyslogLink {
+function createStreamConnection(
+  stream: Writable,
+  frame: (message: SyslogMessage) => Buffer[],
+): SyslogConnection {
   let failure: Error | null = null;
   stream.on('error', (error) => {
     failure ??= error;
@@ -156,7 +162,7 @@ function createStreamLink(stream: Writable, frame: (message: SyslogMessage) => B
   };
 }
 
-async function openUdp(host: string, port: number, settings: SyslogSettings): Promise<SyslogLink> {
+async function openUdp(host: string, port: number, settings: SyslogSettings): Promise<SyslogConnection> {
   const { address, family } = await lookup(host);
   const socket = createSocket(family === 6 ? 'udp6' : 'udp4');
   let failure: Error | null = null;
@@ -184,12 +190,12 @@ async function openUdp(host: string, port: number, settings: SyslogSettings): Pr
   };
 }
 
-async function openLogger(path: string, settings: SyslogSettings): Promise<SyslogLink> {
+async function openLogger(path: string, settings: SyslogSettings): Promise<SyslogConnection> {
   const options = ['--socket-errors=on', '--prio-prefix', '--size', '8000'];
   const child = spawn('logger', [...options, '--tag', APP_NAME, '--socket', path], {
     stdio: ['pipe', 'ignore', 'pipe'],
   });
-  const link = createStreamLink(child.stdin, (message) => [
+  const link = createStreamConnection(child.stdin, (message) => [
     Buffer.from(`${formatPriority(settings, message)}${truncate(message.text)}\n`),
   ]);
   // `logger` keeps running after an error, so stop it at its first message.
