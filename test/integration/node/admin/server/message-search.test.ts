@@ -298,12 +298,12 @@ describe('the message search', () => {
       Object.keys(JSON.parse(text)).every((key) => released.includes(key))
         ? JSON.stringify(await gateways[1]!.handleQuery(JSON.parse(text)))
         : null;
-    const members = [LOG_FORMAT, LOG_FORMAT - 1].map((reads, n) => ({
+    const members = [LOG_FORMAT, LOG_FORMAT - 1].map((maxLogFormat, n) => ({
       node: `n${n}`,
       name: `gw-${n}`,
       role: 'voter',
       alive: true,
-      reads,
+      maxLogFormat,
     }));
     const cluster = createOtherGateways({
       follow(onView) {

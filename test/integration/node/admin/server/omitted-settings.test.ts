@@ -30,7 +30,7 @@ async function apply(section: string, input: object): Promise<void> {
       setTemplate: { mutate: ({ template }) => setTemplate(template) },
     },
   };
-  const context = { api, planned: {}, reportProblem: (_path, message) => assert.fail(message) };
+  const context = { api, plannedState: {}, reportProblem: (_path, message) => assert.fail(message) };
   const steps = await SETTING_SECTIONS.find(({ name }) => name === section)?.plan(input, context as never);
   for (const step of steps ?? []) await step.run('test');
 }

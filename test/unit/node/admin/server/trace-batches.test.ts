@@ -21,7 +21,7 @@ function writeBacklog(messages: number): void {
 
 const read = (from: Checkpoints) =>
   [...readTraceBatches(folder, ['receive', 'send'], from)].map(({ records, checkpoints }) => ({
-    names: records.map(({ of, spoolId }) => `${of} ${spoolId}`),
+    names: records.map(({ source, spoolId }) => `${source} ${spoolId}`),
     messages: new Set(records.map(({ spoolId }) => spoolId)).size,
     checkpoints,
   }));
