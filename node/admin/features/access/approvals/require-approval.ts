@@ -2,7 +2,7 @@
  * Runs a guarded action if the policy needs no approval for it, or if another operator has approved exactly this
  * action.
  *
- *     return withApproval(deps, { act: 'export-private-key', about: { key: id }, boundInput: { id, format } }, by, () =>
+ *     return withApproval(deps, { kind: 'export-private-key', about: { key: id }, boundInput: { id, format } }, actor, () =>
  *       exportKey(),
  *     );
  *
