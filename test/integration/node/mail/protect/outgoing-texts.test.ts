@@ -44,7 +44,7 @@ async function stamped(mail: Buffer): Promise<MessageVersion> {
   const octets = toOctets(received(mail));
   const tree = parseMime(octets);
   assert.ok(tree.kind === 'continue', 'held');
-  const version = { octets, entity: tree.value, verdict: NO_PROTECTION, opened: false };
+  const version = { octets, entity: tree.value, verdict: NO_PROTECTION, isUnwrapped: false };
   const group = {
     version,
     copy: { untouched: false, verify: null, headerEdits: [], protection: { encrypt: null } },

@@ -63,7 +63,7 @@ export function pdfRequest(mail: Buffer, changes: Partial<PdfRequest> = {}): Pdf
     password: PASSWORD,
     algorithm: 'aes-256',
     recipient: 'bo@partner.example',
-    reply: { address: 'https://reply.clinic.example/r/token-1', untilMs: Date.UTC(2027, 0, 31) },
+    reply: { url: 'https://reply.clinic.example/r/token-1', untilMs: Date.UTC(2027, 0, 31) },
     attachOriginal: false,
     nowMs: Date.UTC(2026, 10, 28),
     ...changes,

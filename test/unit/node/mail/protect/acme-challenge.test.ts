@@ -21,7 +21,7 @@ it('the header is read once, not once for each of a thousand recipients', async 
       return entity.header.fields;
     },
   };
-  const version = { octets, entity: { ...entity, header }, verdict: NO_PROTECTION, opened: false };
+  const version = { octets, entity: { ...entity, header }, verdict: NO_PROTECTION, isUnwrapped: false };
   const mail = {
     ...version,
     from: 'bob@partner.example',

@@ -19,7 +19,7 @@ async function stamped(
   const octets = toOctets(Buffer.from(text));
   const parsed = parseMime(octets);
   assert.ok(parsed.kind === 'continue');
-  const version = { octets, entity: parsed.value, verdict: NO_PROTECTION, opened: false };
+  const version = { octets, entity: parsed.value, verdict: NO_PROTECTION, isUnwrapped: false };
   const group = {
     version,
     copy: { untouched, verify: null, headerEdits: [], protection: { encrypt: null } },
