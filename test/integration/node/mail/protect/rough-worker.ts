@@ -26,11 +26,11 @@ function take(message: ToWorker): void {
   }
   if (path === 'throw') post({ failed: message.job, reason: 'a bug' });
   else if (path === 'later' && times++ === 0)
-    post({ later: message.job, reason: 'keys away', isUncertain: false });
+    post({ deferred: message.job, reason: 'keys away', isUncertain: false });
   else if (path === 'thread') post({ done: message.job, report: `thread ${threadId}` });
-  else if (path === 'doubtful') post({ later: message.job, reason: 'internal', isUncertain: true });
+  else if (path === 'doubtful') post({ deferred: message.job, reason: 'internal', isUncertain: true });
   else if (path === 'lost')
-    post({ later: message.job, reason: 'key lost', isUncertain: false, mayBePermanent: true });
+    post({ deferred: message.job, reason: 'key lost', isUncertain: false, mayBePermanent: true });
   else if (path === 'ask') {
     asked.set(message.job, message.job);
     post({ call: message.job, method: 'facts', params: 'x' });
