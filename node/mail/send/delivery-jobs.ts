@@ -194,7 +194,7 @@ export function createDeliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
     return result;
   }
 
-  /** Returns null if the file is damaged, and `later` on a system error such as running out of descriptors. */
+  /** Returns null if the file is damaged, and `deferred` on a system error such as running out of descriptors. */
   async function reopen({ queueId }: Attempt): Promise<QueuedMessage | 'deferred' | null> {
     try {
       return await openQueuedMessage(ports.queueFilePath(queueId), ports.openBox);
