@@ -13,7 +13,7 @@ import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
 import { type WebClient, webClient } from '#test/support/node/admin/server/web-client.ts';
 
 interface KnownProcedure {
-  readonly _def: { readonly type: string; readonly meta?: { changes: boolean } };
+  readonly _def: { readonly type: string; readonly meta?: { isMutation: boolean } };
 }
 const procedures = adminRouter._def.procedures as unknown as Record<string, KnownProcedure>;
 const names = Object.keys(adminRouter._def.record).flatMap((topic) =>
@@ -27,8 +27,8 @@ describe('roles', () => {
 
   it('lets the auditor read but change nothing', () => {
     for (const name of names.filter((n) => !n.startsWith('session.'))) {
-      const { changes } = procedureOf(name)._def.meta!;
-      assert.equal(mayCall(name, ['auditor']), !changes, name);
+      const { isMutation } = procedureOf(name)._def.meta!;
+      assert.equal(mayCall(name, ['auditor']), !isMutation, name);
     }
   });
 
@@ -38,7 +38,7 @@ describe('roles', () => {
     // These serve both users' keys and CAs (role-split.test.ts).
     const shared =
       /^(?:certificates\.(?:look|import|setTrust|revoke|assign|unassign)|imports\.\w+|authorities\.requestForPerson)$/;
-    for (const name of own.filter((n) => procedureOf(n)._def.meta!.changes && !shared.test(n))) {
+    for (const name of own.filter((n) => procedureOf(n)._def.meta!.isMutation && !shared.test(n))) {
       const able = ROLES.filter((role) => mayCall(name, [role]));
       assert.ok(able.includes('administrator'), name);
       assert.ok(able.length <= 2, `${name}: ${able}`);
