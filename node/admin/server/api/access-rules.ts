@@ -55,7 +55,7 @@ const VIEW_CONTENT_PERMISSION = 'see-quarantined-content';
 export const PERMISSIONS: readonly Permission[] = (Object.keys(AREA_ROLES) as Area[]).flatMap(
   (area): Permission[] => {
     const role = AREA_ROLES[area];
-    // Each preview is recorded and is therefore a `change`, although the operator only views a message.
+    // Each preview is recorded and is therefore a mutation, although the operator only views a message.
     if (area === 'quarantined-content') return [{ name: VIEW_CONTENT_PERMISSION, area, role }];
     const viewPermission = { name: `see-${area}`, area, role: null };
     const changePermissions = role === null ? [] : [{ name: `change-${area}`, area, role }];

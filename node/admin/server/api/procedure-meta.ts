@@ -57,7 +57,7 @@ export const listExport = (...fields: string[]): AuditedResponse => ({
   auditExportsOnly: true,
 });
 
-/** Created by `exposure` (exposure.ts). */
+/** Created by `defineExposure` (exposure.ts). */
 export interface Exposure {
   /** The action under which the call is approved. */
   readonly action: ApprovableAction;
@@ -65,7 +65,7 @@ export interface Exposure {
 
 interface Declaration {
   /**
-   * Who may call it. Administrators may call everything, and auditors every `read`.
+   * Who may call it. Administrators may call everything, and auditors every query.
    *
    * - an area: the area's role, and custom roles with the area's permission
    * - `approver`: anyone who may perform an action that can require four-eyes approval
@@ -76,7 +76,7 @@ interface Declaration {
   readonly access: Area | 'approver' | 'administrator' | 'signed-in' | 'public';
   /** Replaces the area's role. `all`: every signed-in operator. */
   readonly roles?: readonly OperatorRole[] | 'all';
-  /** Other areas whose pages need it. Their permissions include it; for a `change`, only the permission to change does. */
+  /** Other areas whose pages need it. Their permissions include it; for a mutation, only the permission to change does. */
   readonly additionalAreas?: readonly Area[];
   /**
    * `organisation`: also open to operators who are restricted to one organisation. The handler must then show and change that
