@@ -15,7 +15,7 @@ export function parseAuthorClaim(entity: MimeEntity, { sender }: Pick<Envelope, 
   const from = parseFrom(header.fields);
   const [sentBy, ...extraSenders] = getHeaderAddresses(header, ['sender']);
   return {
-    from: from.ok ? from.addressError.text : null,
+    from: from.ok ? from.address.text : null,
     sentBy: extraSenders.length === 0 ? (sentBy ?? null) : null,
     ...(sentBy !== undefined && hasCalendar(entity) && { hasCalendar: true }),
     isForwarded: wasForwarded(header),
@@ -48,7 +48,7 @@ export function isBounce(entity: MimeEntity): boolean {
   }
   if (children.some((part) => part.contentType.value === 'message/delivery-status')) return true;
   const from = parseFrom(header.fields);
-  if (!from.ok || /^(?:mailer-daemon|postmaster)@/i.test(from.addressError.text)) return true;
+  if (!from.ok || /^(?:mailer-daemon|postmaster)@/i.test(from.address.text)) return true;
   // Exim's reports are plain text and are also marked `auto-replied`.
   if (firstValue(header, 'x-failed-recipients') !== null) return true;
   return !isAutomatic(header) && !isLegacyAutoReply(entity);

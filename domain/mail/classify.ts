@@ -102,7 +102,7 @@ export function classifyMessage(
     ...mail,
     facts: buildMailFacts(mail, participants, properties, commandFacts(commandWords, commands)),
     wordsGiven: commandWords,
-    from: from.ok ? from.addressError.text : null,
+    from: from.ok ? from.address.text : null,
     recipientFacts: new Map(
       participants.recipients.map((recipient) => [
         recipient.address,

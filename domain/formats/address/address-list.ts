@@ -30,7 +30,7 @@ type FromRefusal =
   'from-missing' | 'from-several-fields' | 'from-several-addresses' | 'from-group' | 'from-malformed';
 
 type FromResult =
-  | { readonly ok: true; readonly addressError: Address; readonly name: string }
+  | { readonly ok: true; readonly address: Address; readonly name: string }
   | { readonly ok: false; readonly reason: FromRefusal; readonly addressError: AddressRefusal | null };
 
 /**
@@ -51,7 +51,7 @@ export function parseFrom(fields: Iterable<Field>): FromResult {
   if (list.mailboxes.length > 1) return { ok: false, reason: 'from-several-addresses', addressError: null };
   const mailbox = list.mailboxes[0];
   if (mailbox === undefined) return { ok: false, reason: 'from-malformed', addressError: 'empty' };
-  return { ok: true, addressError: mailbox.address, name: mailbox.name };
+  return { ok: true, address: mailbox.address, name: mailbox.name };
 }
 
 const listCache = new WeakMap<Field, AddressListResult>();

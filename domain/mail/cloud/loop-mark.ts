@@ -47,7 +47,7 @@ async function computeMac(
   mac: Mac,
 ): Promise<string> {
   const from = parseFrom(header.fields);
-  const author = from.ok ? addressKey(from.addressError.text) : '';
+  const author = from.ok ? addressKey(from.address.text) : '';
   const parts = ['cloud mark', destination, at, firstValue(header, 'message-id') ?? '', author];
   const result = await mac(Buffer.from(JSON.stringify(parts)));
   return Buffer.from(result).toString('base64url').slice(0, MAC_CHARACTERS);

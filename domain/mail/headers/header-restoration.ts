@@ -86,9 +86,7 @@ function findWrappedMessage(outer: Header, content: MimeEntity): MimeEntity | nu
   const outerFrom = parseFrom(outer.fields);
   const innerFrom = parseFrom(message.header.fields);
   const isSame =
-    outerFrom.ok &&
-    innerFrom.ok &&
-    addressKey(outerFrom.addressError.text) === addressKey(innerFrom.addressError.text);
+    outerFrom.ok && innerFrom.ok && addressKey(outerFrom.address.text) === addressKey(innerFrom.address.text);
   return isSame ? message : null;
 }
 
@@ -104,8 +102,8 @@ function findFromMismatch(outer: Header, inner: readonly HeaderField[]): Restore
   const outerFrom = parseFrom(outer.fields);
   const innerFrom = parseFrom(inner);
   const addresses = {
-    outer: outerFrom.ok ? outerFrom.addressError.text : '',
-    inner: innerFrom.ok ? innerFrom.addressError.text : '',
+    outer: outerFrom.ok ? outerFrom.address.text : '',
+    inner: innerFrom.ok ? innerFrom.address.text : '',
   };
   if (outerFrom.ok && innerFrom.ok && addressKey(addresses.outer) === addressKey(addresses.inner))
     return null;

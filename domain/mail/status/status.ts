@@ -265,7 +265,7 @@ function signatureTexts(verdict: Verdict, header: Header, t: StatusTexts): strin
   if (signature === 'none') return encryption === 'opened' ? [t('report.noSignature')] : [];
   if (onBehalf) {
     const from = parseFrom(header.fields);
-    const names = { signer: signerLabel, from: from.ok ? from.addressError.text : '' };
+    const names = { signer: signerLabel, from: from.ok ? from.address.text : '' };
     return [t('report.onBehalf', names), ...unchecked];
   }
   // The signer is not named, because anyone could have chosen that name.

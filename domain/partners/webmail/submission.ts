@@ -26,7 +26,7 @@ export function hasFromAddress(bytes: Octets, address: string): boolean {
   const end = head.indexOf('\r\n\r\n');
   const header = end < 0 ? null : parseHeader(head.subarray(0, end + 4), 0);
   const from = header && parseFrom(header.fields);
-  return from?.ok === true && addressKey(from.addressError.text) === addressKey(address);
+  return from?.ok === true && addressKey(from.address.text) === addressKey(address);
 }
 
 /** Allows for an uploaded key with many third-party signatures. */

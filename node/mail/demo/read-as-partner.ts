@@ -91,7 +91,7 @@ export async function readAsPartner(
       callMain: createPartnerResponder(request.trustStore, certificates),
       keys: createPartnerPort(partner),
     },
-    from: from.ok ? from.addressError.text : null,
+    from: from.ok ? from.address.text : null,
     messageRef: { spoolId: '', messageId: null },
     sender: readSenderField(outer.entity.header),
     atMs: request.atMs,

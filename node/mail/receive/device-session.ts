@@ -117,10 +117,10 @@ export class DeviceSession {
       const from = parseFrom(header?.fields ?? []);
       // Without From, the envelope sender applies.
       const isMissing = header !== null && !from.ok && from.reason === 'from-missing';
-      const isAllowed = from.ok ? device.maySendAs(from.addressError.text) : isMissing;
+      const isAllowed = from.ok ? device.maySendAs(from.address.text) : isMissing;
       // A device that may send as anyone may also send a malformed From.
       if (!isAllowed && !device.maySendAs('anybody@anywhere.invalid')) {
-        this.recordRejection(device, 'sender', `From ${from.ok ? from.addressError.text : '?'}`);
+        this.recordRejection(device, 'sender', `From ${from.ok ? from.address.text : '?'}`);
         return REPLIES.senderNotAllowed;
       }
       this.#access.messageCounts.add(device.name, Date.now());

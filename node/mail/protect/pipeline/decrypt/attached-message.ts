@@ -44,7 +44,7 @@ export async function decryptAttachedMessage(
   const from = parseFrom(entity.header.fields);
   const innerContext = {
     ...context,
-    from: from.ok ? from.addressError.text : null,
+    from: from.ok ? from.address.text : null,
     sender: readSenderField(entity.header),
     attachedDepth: attachedDepth + 1,
   };

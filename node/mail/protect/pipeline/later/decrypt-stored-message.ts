@@ -49,7 +49,7 @@ export async function decryptStoredMessage(
     ...header,
     envelope: {
       ...header.envelope,
-      sender: from.ok ? from.addressError.text : null,
+      sender: from.ok ? from.address.text : null,
       recipients: [{ address: recipient, notify: ['NEVER'] }],
       dsn: {},
     },

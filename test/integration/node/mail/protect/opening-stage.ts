@@ -141,7 +141,7 @@ export async function openingStage(
       entity: parsed.value,
       header: { session: { receivedAtMs: Date.now() }, envelope: { body } },
       facts: { zone: 'outside' },
-      from: from.ok ? from.addressError.text : null,
+      from: from.ok ? from.address.text : null,
     } as unknown as ClassifiedMail;
     const facts = { recipients: [recipient], validationRevision: null } as unknown as FactsResponse;
     const version = (await decryptMessage(mail, facts, () => ({}), ports)).versions.get(alice);

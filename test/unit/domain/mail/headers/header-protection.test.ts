@@ -242,7 +242,7 @@ describe('header protection of an incoming message', () => {
         );
         const before = parseFrom(out.header.fields);
         const after = parseFrom(again.header.fields);
-        if (before.ok && after.ok) assert.equal(after.addressError.text, before.addressError.text);
+        if (before.ok && after.ok) assert.equal(after.address.text, before.address.text);
       }),
       { seed: 9788, numRuns: 3_000 },
     );
