@@ -208,6 +208,7 @@ const PUBLISHED_NAMES: Readonly<Record<string, string>> = {
   UiConditionKind: 'KindOnPage',
   UnprocessedContent: 'LeftClosed',
   UnreachableGateway: 'SilentGateway',
+  UpgradeObstacle: 'Obstacle',
   UserCondition: 'PersonAsked',
   UserFactSource: 'PersonSource',
   UserFacts: 'PersonFacts',
