@@ -61,7 +61,7 @@ export async function planFile(api: Api, file: string, prune: boolean): Promise<
   if ('problems' in yaml)
     return failedPlan(...yaml.problems.map(({ line, message }) => `${file}:${line}: ${message}`));
   const loss = findEncodingLoss(yaml.value);
-  if (loss !== null) return failedPlan(`${loss.location}: ${loss.problem}`);
+  if (loss !== null) return failedPlan(`${loss.place}: ${loss.problem}`);
   if (!isMapping(yaml.value))
     return failedPlan(
       `${file}:1: expected a mapping of sections; sealgate apply export writes a file to start from`,

@@ -40,8 +40,8 @@ function createContext(command: string, settings: Settings): ProcessContext {
   const log = createProcessLog(command);
   // The supervisor has already logged these warnings for its processes.
   if (!isSupervised())
-    for (const { location, problem } of [...(settings.ignored ?? []), ...(settings.warnings ?? [])])
-      log.warn({ setting: location }, problem);
+    for (const { place, problem } of [...(settings.ignored ?? []), ...(settings.warnings ?? [])])
+      log.warn({ setting: place }, problem);
   const context = { settings, layout: dataLayout(settings.data), log };
   followLogLevel(context);
   followTlsRoots(context.layout, log);

@@ -179,7 +179,7 @@ class CertificateFileError extends SettingsError {
   readonly entry: IgnoredSetting;
 
   constructor(entry: IgnoredSetting) {
-    super(`${entry.location}: ${entry.problem}`);
+    super(`${entry.place}: ${entry.problem}`);
     this.entry = entry;
   }
 }
@@ -213,7 +213,7 @@ export function loadConfiguredCertificate(
   if (!tlsCertificate || !tlsKey) return null;
   const fail = (name: string, path: string, problem: string): never => {
     throw new CertificateFileError({
-      location: formatSettingLocation(settings, [section, name]),
+      place: formatSettingLocation(settings, [section, name]),
       problem: `${path} ${problem}`,
     });
   };

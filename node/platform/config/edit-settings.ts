@@ -44,7 +44,7 @@ export function loadSettingsText(running: RunningSettings): string {
   const configText = readSettingsText(file, file);
   // A file with undecodable characters must be fixed by hand, because its meaning is unknown.
   const encodingLoss = configText.findEncodingLoss(parseSettingsText(configText, file, file, running.data));
-  if (encodingLoss) throw new SettingsError(`${encodingLoss.location}: ${encodingLoss.problem}`);
+  if (encodingLoss) throw new SettingsError(`${encodingLoss.place}: ${encodingLoss.problem}`);
   return configText.text;
 }
 
@@ -75,9 +75,7 @@ export function rejectNewFindings(before: Settings, after: Settings): void {
   const known = new Set(listFindings(before).map(({ problem }) => problem));
   const newFindings = listFindings(after).filter(({ problem }) => !known.has(problem));
   if (newFindings.length > 0)
-    throw new SettingsError(
-      newFindings.map((finding) => `${finding.location}: ${finding.problem}`).join('\n'),
-    );
+    throw new SettingsError(newFindings.map((finding) => `${finding.place}: ${finding.problem}`).join('\n'));
 }
 
 function readCurrentShared({ data }: RunningSettings): SettingsDraft['shared'] {

@@ -98,11 +98,11 @@ function parseSettings(
       (path) => valueAt(merged, path),
       (route) => hasStoredPassword(data, route),
       (path, problem) => {
-        ignored.push({ location: formatLocation(path), problem });
+        ignored.push({ place: formatLocation(path), problem });
       },
     );
     const warnings = yaml.warnings.map(({ line, key, message }) => ({
-      location: `${name}:${line}`,
+      place: `${name}:${line}`,
       problem: `${key}: ${message}`,
     }));
     return { ...resolveWebmailSection(settings), ignored, warnings };

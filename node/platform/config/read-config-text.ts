@@ -10,7 +10,7 @@ interface ConfigText {
   /** Undecodable characters are replaced by U+FFFD. */
   readonly text: string;
   /** If a value parsed from the text contains replaced characters, says where they are and what to do. */
-  findEncodingLoss(value: unknown): { readonly location: string; readonly problem: string } | null;
+  findEncodingLoss(value: unknown): { readonly place: string; readonly problem: string } | null;
 }
 
 /** `name` is the file name for error messages. */
@@ -19,8 +19,8 @@ export function readConfigText(path: string, name: string = path): ConfigText {
   const decoded = decodeText(bytes);
   if (decoded.kind === 'text') return { text: decoded.text, findEncodingLoss: () => null };
   const text = bytes.toString('utf8');
-  const encodingProblem = { location: `${name}:${decoded.line}`, problem: decoded.reason };
-  if (text.includes('\0')) throw new TextFileError(`${encodingProblem.location}: ${encodingProblem.problem}`);
+  const encodingProblem = { place: `${name}:${decoded.line}`, problem: decoded.reason };
+  if (text.includes('\0')) throw new TextFileError(`${encodingProblem.place}: ${encodingProblem.problem}`);
   return {
     text,
     findEncodingLoss: (value) => (JSON.stringify(value ?? null).includes('\ufffd') ? encodingProblem : null),

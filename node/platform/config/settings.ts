@@ -406,7 +406,7 @@ export const settingsSchema = z.strictObject({
 /** An entry in the file that has no effect. */
 export interface IgnoredSetting {
   /** The entry's location, such as `sealgate.yaml:12: send.routes.0.host`. */
-  readonly location: string;
+  readonly place: string;
   readonly problem: string;
 }
 

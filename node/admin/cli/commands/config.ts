@@ -105,14 +105,14 @@ export const commands: Commands = {
       const { file = '', ignored = [], warnings = [] } = settings;
       for (const section of TLS_SECTIONS) loadConfiguredCertificate(settings, section);
       const problems = flatten([
-        ignored.map(({ location, problem }) => `${location}: ${problem}`),
+        ignored.map(({ place, problem }) => `${place}: ${problem}`),
         fileProblems(settings),
         hsmProblems(settings),
         sandboxProblems(settings),
       ]);
       const findings = [
         ...problems,
-        ...warnings.map(({ location, problem }) => `${location}: warning: ${problem}`),
+        ...warnings.map(({ place, problem }) => `${place}: warning: ${problem}`),
       ];
       print(
         { file, ignored, warnings },

@@ -87,7 +87,7 @@ export const commands: Commands = {
       const { text: source, findEncodingLoss } = readConfigText(file);
       const yaml = readYaml(source);
       const loss = findEncodingLoss('value' in yaml ? yaml.value : null);
-      if (loss !== null) throw new CommandFailed(`${loss.location}: ${loss.problem}`);
+      if (loss !== null) throw new CommandFailed(`${loss.place}: ${loss.problem}`);
       const result = await api.policy.checkSource.mutate({ source });
       const { book, problems, doubts: warnings } = result;
       const findings = [...problems, ...warnings].map((problem) => formatProblem(file, problem));

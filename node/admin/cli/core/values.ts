@@ -142,7 +142,7 @@ export const yamlFile = <Value>() =>
       );
     const value = yaml.value ?? {};
     const loss = findEncodingLoss(value);
-    if (loss !== null) throw new CommandFailed(`${loss.location}: ${loss.problem}`);
+    if (loss !== null) throw new CommandFailed(`${loss.place}: ${loss.problem}`);
     return value as Value;
   });
 

@@ -33,8 +33,8 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
     } else if (state === 'starting') raise('amber', 'process-starting', { name });
   }
   if (status.hsm !== null && status.hsm !== 'ready') raise('red', 'hsm-not-ready', { state: status.hsm });
-  for (const { location, problem } of status.ignoredSettings)
-    raise('amber', 'setting-ignored', { place: location, problem });
+  for (const { place, problem } of status.ignoredSettings)
+    raise('amber', 'setting-ignored', { place, problem });
   const { log, spool, queue, cluster } = status;
   const condition = cluster && conditionAlert(cluster, log?.reason ?? '');
   if (log === null) raise('red', 'log-unreachable');

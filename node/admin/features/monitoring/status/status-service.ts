@@ -215,7 +215,7 @@ function findUnboundListeners({ settings, models }: ServiceDeps): GatewayStatus[
   return settings.receive.listeners
     .filter(({ organisation }) => organisation !== undefined && !organisations.includes(organisation))
     .map(({ organisation, name }) => ({
-      location: `receive.listeners, ${name}: organisation`,
+      place: `receive.listeners, ${name}: organisation`,
       problem: `there is no organisation '${organisation}'; mail received there is not signed`,
     }));
 }

@@ -63,10 +63,10 @@ describe('the files of a TLS server', () => {
     rmSync(join(folder, 'a.key'));
     const problem = `${join(folder, 'a.key')} does not exist`;
     assert.deepEqual(findInvalidCertificateFiles(settings), [
-      { location: `${settings.file}:3: web.tlsKey`, problem },
+      { place: `${settings.file}:3: web.tlsKey`, problem },
     ]);
     rmSync(join(folder, 'sealgate.yaml'));
-    assert.deepEqual(findInvalidCertificateFiles(settings), [{ location: 'web.tlsKey', problem }]);
+    assert.deepEqual(findInvalidCertificateFiles(settings), [{ place: 'web.tlsKey', problem }]);
   });
 });
 

@@ -68,7 +68,7 @@ describe('numbers in sealgate.yaml', () => {
     );
     assert.deepEqual([settings.receive.sizeBytesMax, settings.receive.recipientsMax], [50, 1]);
     assert.deepEqual(
-      settings.warnings?.map(({ location }) => location.split(':').at(-1)),
+      settings.warnings?.map(({ place }) => place.split(':').at(-1)),
       ['2', '3', '4', '6'],
     );
     assert.equal(draftSettings(settings, [entry('send.mtaSts', false)]).settings.send.mtaSts, false);

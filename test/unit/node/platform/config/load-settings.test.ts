@@ -160,7 +160,7 @@ describe('sealgate.yaml', () => {
 
   it('starts despite entries that have no effect, and reports each with its line', () => {
     const ignoredSettings = (text: string | Uint8Array): string =>
-      (load(text).ignored ?? []).map(({ location, problem }) => `${location}: ${problem}`).join('\n');
+      (load(text).ignored ?? []).map(({ place, problem }) => `${place}: ${problem}`).join('\n');
     const route = (fields: string): string => ignoredSettings(`send:\n  routes:\n    - {${fields}}\n`);
     for (const domain of [
       '*jo@example.org',
@@ -229,7 +229,7 @@ fetch: {allowPrivate: [intranet, 10.0.0.0/8]}
       assert.equal(load(bytes).ca.organization, 'Müller & Söhne');
     const ansi = load(Buffer.from(text, 'latin1'));
     assert.deepEqual(
-      ansi.ignored?.map(({ location }) => location.replace(/.*\//, '')),
+      ansi.ignored?.map(({ place }) => place.replace(/.*\//, '')),
       ['sealgate.yaml:3'],
     );
     assert.match(ansi.ignored?.[0]?.problem ?? '', /save it as UTF-8/);

@@ -79,7 +79,7 @@ describe('the merged settings', () => {
       const values = SHARED_RELAY.map((shared) => ({ ...shared, value: shared.value.replace(from, to) }));
       const { send, ignored = [] } = gateway(CREDENTIALS, values);
       assert.deepEqual([send.routes.length, send.routes[0]?.passwordFile], [1, undefined], to);
-      assert.equal(ignored[0]?.location, 'shared setting send.routes.0.user');
+      assert.equal(ignored[0]?.place, 'shared setting send.routes.0.user');
     }
   });
 
