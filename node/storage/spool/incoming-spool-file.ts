@@ -90,7 +90,7 @@ export class IncomingSpoolFile {
     return this.#stream(sealed);
   }
 
-  /** Rejects with the error of the file system or of `sideTask`, leaving nothing of the message behind. */
+  /** Rejects with the error of the file system or of `hook`, leaving nothing of the message behind. */
   async commit(header: SealedHeader, hook: SpoolingHook | null = null): Promise<void> {
     const target = `${this.#folders.ready}/${this.spoolId}${SPOOL_FILE_SUFFIX}`;
     try {

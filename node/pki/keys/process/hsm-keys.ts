@@ -50,7 +50,7 @@ export function createForwardingClient(layout: Pick<Layout, 'clusterFile' | 'pee
 }
 
 export interface HsmKeyRef {
-  /** `resident` marks a key that is stored in an HSM. */
+  /** `hsm` marks a key that is stored in an HSM. */
   readonly form: 'hsm';
   readonly keyId: string;
   readonly publicKey: KeyObject;

@@ -1,7 +1,7 @@
 /**
  * The implementation of KeysPort in the `keys` process. Requests have already been validated (serve.ts).
  *
- * A key of form `resident` is stored in an HSM. A `box` is a file key encrypted to an
+ * A key of form `hsm` is stored in an HSM. A `box` is a file key encrypted to an
  * X25519 public key.
  */
 

@@ -14,7 +14,7 @@ import type { LoadedKey, SoftwareKey } from './key-cache.ts';
 import { decryptRsa } from './rsa-threads.ts';
 import { signAsync } from './sign-async.ts';
 
-/** For operations that need the key material. Throws `key-stays` for an HSM (`resident`) key. */
+/** For operations that need the key material. Throws `key-stays` for an HSM key. */
 export function requireSoftwareKey(loadedKey: LoadedKey): SoftwareKey {
   if (!('uriByGateway' in loadedKey)) return loadedKey;
   throw new KeysError(

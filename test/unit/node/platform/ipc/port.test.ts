@@ -84,7 +84,7 @@ async function threads(callMain: CallMain): Promise<void> {
 
 async function webmail(session: SessionParent, frontEnd: FrontEndParent, link: ServerClient): Promise<void> {
   // @ts-expect-error: no such method.
-  await session.setNwe({ name: 'a', is: true });
+  await session.setNwe({ name: 'a', isUnread: true });
   // @ts-expect-error: no such field.
   await session.setUnread({ nmae: 'a', isUnread: true });
   // @ts-expect-error: its request is empty.
