@@ -25,7 +25,7 @@ function formatAdminUiLines(
 
 function formatStatusLines(status: ConsoleStatus | null): string[] {
   if (!status) return ['Waiting for the network (DHCP).'];
-  const { addresses, adminUi, firstPassword } = status;
+  const { addresses, page: adminUi, firstPassword } = status;
   if (addresses.length === 0) return ['This machine has no network address.'];
   const addressLine = `Address: ${addresses.slice(0, ADDRESSES_MAX).join(', ')}`;
   if (status.isWebmailOnly)

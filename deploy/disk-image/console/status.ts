@@ -16,7 +16,7 @@ export interface ConsoleStatus {
   /** IPv4 addresses, excluding loopback. */
   readonly addresses: readonly string[];
   /** Null if the admin UI is not responding or not yet ready for the first sign-in. */
-  readonly adminUi: AdminUiEndpoint | null;
+  readonly page: AdminUiEndpoint | null;
   readonly firstPassword: string | null;
   /** The machine runs only a webmail server, which has no admin UI. */
   readonly isWebmailOnly?: true;

@@ -70,9 +70,9 @@ export async function watchMachine(): Promise<never> {
     const text = JSON.stringify(status);
     if (text !== written) writeDurable(STATUS_FILE, text);
     written = text;
-    return status.adminUi !== null && status.addresses.length > 0;
+    return status.page !== null && status.addresses.length > 0;
   }
-  const notReady = { adminUi: null, firstPassword: null };
+  const notReady = { page: null, firstPassword: null };
   async function check(): Promise<Omit<ConsoleStatus, 'addresses'>> {
     if (isWebmailOnly(dataLayout(PACKAGE_DATA))) return { ...notReady, isWebmailOnly: true };
     const changedMs = statSync(SETTINGS_FILE).mtimeMs;
@@ -82,7 +82,7 @@ export async function watchMachine(): Promise<never> {
       cached = { listener: await readConfiguredListener(), changedMs };
     }
     if (!isResponding) return notReady;
-    return { firstPassword: await ensureFirstPassword(), adminUi: await probeAdminUi(cached.listener) };
+    return { firstPassword: await ensureFirstPassword(), page: await probeAdminUi(cached.listener) };
   }
   publish(notReady);
   for (;;) {

@@ -67,11 +67,11 @@ describe('the network prompts', () => {
 
 describe('the screen', () => {
   const addresses = Array.from({ length: 9 }, (_, at) => `192.0.2.${at + 1}`);
-  const adminUi = { address: '0.0.0.0', port: 8080, fingerprint: Array(32).fill('AB').join(':') };
+  const page = { address: '0.0.0.0', port: 8080, fingerprint: Array(32).fill('AB').join(':') };
 
   it('fits 80 columns and 24 lines, however many addresses there are', () => {
     const lines = renderScreen(
-      { addresses, adminUi, firstPassword: 'xxxx-xxxx-xxxx-xxxx-xxxx-xxxx-xxxx' },
+      { addresses, page, firstPassword: 'xxxx-xxxx-xxxx-xxxx-xxxx-xxxx-xxxx' },
       false,
     ).split('\n');
     assert.ok(lines.length <= 24 && lines.every((line) => /^[ -~]{0,79}$/.test(line)));
@@ -79,21 +79,21 @@ describe('the screen', () => {
 
   it('shows only the address that the admin UI listens on, and TLS only if it is enabled', () => {
     const text = renderScreen(
-      { addresses, adminUi: { address: '::1', port: 81, fingerprint: null }, firstPassword: null },
+      { addresses, page: { address: '::1', port: 81, fingerprint: null }, firstPassword: null },
       true,
     );
     assert.deepEqual(text.match(/\S+:\/\/\S+|fingerprint|password/g), ['http://[::1]:81/']);
   });
 
   it('does not wait for a gateway in webmail-only mode', () => {
-    const text = renderScreen({ addresses, adminUi: null, firstPassword: null, isWebmailOnly: true }, true);
+    const text = renderScreen({ addresses, page: null, firstPassword: null, isWebmailOnly: true }, true);
     assert.match(text, /webmail-only mode/);
     assert.doesNotMatch(text, /Waiting/);
   });
 
   it('passes no control characters to the terminal', () => {
-    const adminUi = { address: 'a\u001b[2J\nb', port: 81, fingerprint: null };
-    const text = renderScreen({ addresses, adminUi, firstPassword: '\u009bx' }, true);
+    const page = { address: 'a\u001b[2J\nb', port: 81, fingerprint: null };
+    const text = renderScreen({ addresses, page, firstPassword: '\u009bx' }, true);
     assert.match(text, /^ +http:\/\/a\?\[2J\?b:81\/$.*password \?x$/ms);
   });
 });
