@@ -2,13 +2,12 @@
  * Publishes how much of the log is durable on this gateway, as `ack/<node>`. The trimmer waits for it, and in a pair so
  * do the voter's appends. A pair is a cluster of two gateways: one votes and the other is its standby.
  */
-import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { LogClock } from '../checkpoints.ts';
 import type { Head } from '../event-log.ts';
 import { type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';
 import { ackKey, encodeAck } from './quorum-keys.ts';
 
-const RENEW_MS = HOUR_MS; // An unchanged ack is rewritten as a sign of life. After seven days of silence a gateway counts as gone.
+const RENEW_MS = 60 * 60 * 1000; // An unchanged ack is rewritten as a sign of life. After seven days of silence a gateway counts as gone.
 
 export interface AckPorts {
   readonly quorum: KeyValueQuorum;

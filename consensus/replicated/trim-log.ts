@@ -6,7 +6,6 @@
  * The floor is raised before anything is deleted, so a reader that misses an event sees the floor and fetches it from a
  * gateway.
  */
-import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { Head, Position } from '../event-log.ts';
 import {
   type Compare,
@@ -34,7 +33,7 @@ import {
 import { decodeCheckpoint } from './shared-checkpoints.ts';
 
 const RETAINED_EVENTS = 20_000n; // Lets a gateway catch up from the quorum after a short outage. About 20 MB.
-const UNRESPONSIVE_MS = 7 * DAY_MS; // A gateway that is silent for longer must catch up from a peer.
+const UNRESPONSIVE_MS = 7 * 24 * 60 * 60 * 1000; // A gateway that is silent for longer must catch up from a peer.
 const PAGE_EVENTS = 100; // Even with a blob each, this fits the operation limit of one transaction.
 
 /** The inputs that determine how much of the log the quorum retains. */

@@ -8,7 +8,6 @@
  */
 
 import { Lock } from '#domain/kernel/lock.ts';
-import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { LogClock } from '../checkpoints.ts';
 import { LogError } from '../event-log.ts';
 import { type KeyValue, prefixEnd, QuorumError, type Watch, type WatchChange } from '../key-value-quorum.ts';
@@ -27,7 +26,7 @@ import {
   VAULT,
 } from './vault-entry.ts';
 
-const COMPARE_INTERVAL_MS = HOUR_MS; // A change that the watch missed is repaired within the hour.
+const COMPARE_INTERVAL_MS = 60 * 60 * 1000; // A change that the watch missed is repaired within the hour.
 const RETRY_MS = 2000;
 const PAGE_KEYS = 500; // A wrapped key is a few hundred bytes.
 const RANGE = { key: VAULT, end: prefixEnd(VAULT) };
