@@ -71,7 +71,7 @@ function numbered(files) {
 const isSame = (a, b) => a.name === b.name && a.size === b.size && a.lastModified === b.lastModified;
 
 /** `onChange` is called whenever the files to be sent have changed. */
-export function attachmentsOf(form, onChange) {
+export function setUpAttachments(form, onChange) {
   const input = form.elements.namedItem('file');
   const add = document.getElementById('add-files');
   const list = document.getElementById('chosen');

@@ -5,7 +5,7 @@
  * The text is kept in this window's session storage, per message, for as long as the session in which it was typed.
  * Webmail also saves a draft on the server. The form works without this script.
  */
-import { attachmentsOf } from './attachments.js';
+import { setUpAttachments } from './attachments.js';
 
 const STORAGE_PREFIX = 'sealgate-reply-';
 /** The window in which an author signs in again (compose-form.ts). */
@@ -78,7 +78,7 @@ function forget(letter) {
 }
 
 /** Text from an earlier session is ignored, since it may be another user's. */
-function draftOf({ letter, session }) {
+function readStoredDraft({ letter, session }) {
   const [typedIn, ...text] = (sessionStorage.getItem(STORAGE_PREFIX + letter) ?? '').split('\n');
   return typedIn === session ? text.join('\n') : '';
 }
@@ -111,8 +111,8 @@ function assist(form) {
   const signInUrl = signIn && (sessionStorage.getItem(ENTRY_KEY) ?? signIn.getAttribute('href'));
   if (signInUrl) signIn.href = signInUrl;
   const ended = signInUrl ? signIn.dataset.reason : form.dataset.ended;
-  const drafts = draftsOf(form, showEnded);
-  const attachments = attachmentsOf(form, () => {
+  const drafts = setUpDraftSaving(form, showEnded);
+  const attachments = setUpAttachments(form, () => {
     if (attachments.isReducing()) say(reducing);
     else if (!button.disabled) say(problem(), 'alert');
   });
@@ -132,7 +132,7 @@ function assist(form) {
   });
 
   for (const hint of document.querySelectorAll('.script-only')) hint.hidden = false;
-  if (message.value === '') message.value = draftOf(form.dataset);
+  if (message.value === '') message.value = readStoredDraft(form.dataset);
   message.addEventListener('input', () => {
     sessionStorage.setItem(STORAGE_PREFIX + form.dataset.letter, `${session}\n${message.value}`);
   });
@@ -199,7 +199,7 @@ function assist(form) {
 const DRAFT_MS = 4000;
 
 /** Saves a draft on the server a few seconds after each change. `pause` also waits for a save that is in progress. */
-function draftsOf(form, onEnded) {
+function setUpDraftSaving(form, onEnded) {
   const { draftPlace, draftKept, draftApart } = form.dataset;
   const state = document.getElementById('draft-state');
   let timer = null;

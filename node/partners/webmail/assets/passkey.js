@@ -36,7 +36,7 @@ async function make({ challenge, rp, organisation, account, user, known }) {
       rp: { id: rp, name: organisation || rp },
       user: { id: fromBase64Url(user), name: account, displayName: account },
       pubKeyCredParams: [-7, -8, -257].map((alg) => ({ type: 'public-key', alg })),
-      excludeCredentials: idsOf(known),
+      excludeCredentials: toCredentialDescriptors(known),
       authenticatorSelection: { residentKey: 'discouraged', userVerification: 'discouraged' },
       attestation: 'none',
     },
@@ -54,7 +54,7 @@ async function use({ challenge, rp, known }) {
     publicKey: {
       challenge: fromBase64Url(challenge),
       rpId: rp,
-      allowCredentials: idsOf(known),
+      allowCredentials: toCredentialDescriptors(known),
       userVerification: 'discouraged',
     },
   });
@@ -66,7 +66,7 @@ async function use({ challenge, rp, known }) {
   };
 }
 
-const idsOf = (known) =>
+const toCredentialDescriptors = (known) =>
   known
     .split(' ')
     .filter(Boolean)
