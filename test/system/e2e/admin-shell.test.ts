@@ -69,6 +69,8 @@ describe('the admin UI', () => {
     await page.goto(`${web.url}/mailbox`);
     await page.getByRole('button', { name: 'Send with OpenPGP' }).click();
     await page.getByText('OpenPGP, encrypted').first().waitFor();
+    // The page opens the message, which must still exist then.
+    await page.getByRole('link', { name: 'Trace and replay the decision', exact: true }).waitFor();
     await page.getByRole('button', { name: 'Delete all' }).click();
     await page.getByText('OpenPGP, encrypted').first().waitFor({ state: 'detached' });
     assert.deepEqual(await web.admin.query('mailbox.list'), []);
