@@ -83,7 +83,7 @@ describe('the services for a past time', () => {
   it('can never write or use a key', async () => {
     const changes = await web.changes('cli');
     await past.withView(position, null, async ({ services: ports }) => {
-      await assert.rejects(ports.people.addDomain({ domain: 'late.example' }, web.by()), {
+      await assert.rejects(ports.users.addDomain({ domain: 'late.example' }, web.by()), {
         code: 'only-now',
       });
       await assert.rejects(
@@ -96,7 +96,7 @@ describe('the services for a past time', () => {
 
   it('show an organisation only what it owned then and still owns', async () => {
     const seenBy = (name: string) =>
-      past.withView(position, name, async ({ services: ports }) => (await ports.people.list(ALL)).total);
+      past.withView(position, name, async ({ services: ports }) => (await ports.users.list(ALL)).total);
     assert.deepEqual([await seenBy('town'), await seenBy('county')], [1, 0]);
     await giveDomainTo('county');
     assert.deepEqual([await seenBy('town'), await seenBy('county')], [0, 0]);

@@ -107,7 +107,7 @@ describe('a message for a mailbox', () => {
       })(),
       { objectMode: false },
     );
-    assert.match(await deliver(first, half, mail.length), /^later/);
+    assert.match(await deliver(first, half, mail.length), /^deferred/);
     assert.equal(await sizeOf('m.1'), null);
     assert.equal(await deliver(await link(), mail, mail.length), 'accepted 2.0.0');
     assert.equal(await sizeOf('m.1'), 3 * 1024 * 1024);
@@ -137,7 +137,7 @@ describe('a message for a mailbox', () => {
     await paired();
     const mail = framed(deliveryOf('m.1'), randomBytes(5 * 1024 * 1024));
     const stream = Readable.from([mail], { objectMode: false });
-    assert.equal(await deliver(await link(), stream, mail.length), 'later 4.3.1');
+    assert.equal(await deliver(await link(), stream, mail.length), 'deferred 4.3.1');
     await until(
       () => gateway.state().servers[0]?.problem?.kind === 'full',
       SOON_MS,
@@ -169,12 +169,12 @@ describe('a message for a mailbox', () => {
     const { certificate, key } = await createTlsIdentity('stranger', Date.now());
     const mail = framed(deliveryOf('m.1'), Buffer.from('x'));
     const stranger = await link({ ...route, identity: { certificate, key } });
-    assert.equal(await deliver(stranger, mail, mail.length), 'later 4.7.0');
+    assert.equal(await deliver(stranger, mail, mail.length), 'deferred 4.7.0');
   });
 
   it('is rejected if it is invalid, and the server continues', async () => {
     const wrong = [Buffer.alloc(0), Buffer.from('GET / HTTP/1.1'), framed({ v: 2 }, Buffer.alloc(9))];
-    for (const bytes of wrong) assert.match(await deliver(await link(), bytes, bytes.length), /^later/);
+    for (const bytes of wrong) assert.match(await deliver(await link(), bytes, bytes.length), /^deferred/);
     const mail = framed(deliveryOf('m.1'), Buffer.from('sealed'));
     assert.equal(await deliver(await link(), mail, mail.length), 'accepted 2.0.0');
     const row = (await server.store.getItem(MAILBOX, 'm.1')) ?? assert.fail();
