@@ -9,9 +9,8 @@ export const INVITATION_ROUTE = `/${PATH}/:token`;
 export const INVITATION_TOKEN_CHARS_MAX = 430 + 1 + 200;
 
 export function invitationLink(url: string, address: string, password: string): string {
-  const [encodedAddress, encodedPassword] = [address, password].map((text) =>
-    Buffer.from(text, 'utf8').toString('base64url'),
-  );
+  const encodedAddress = Buffer.from(address, 'utf8').toString('base64url');
+  const encodedPassword = Buffer.from(password, 'utf8').toString('base64url');
   return `${url.replace(/\/+$/, '')}/${PATH}/${encodedAddress}.${encodedPassword}`;
 }
 

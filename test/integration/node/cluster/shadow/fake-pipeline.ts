@@ -87,11 +87,10 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
   }
 
   async function decide(spoolId: string): Promise<void> {
-    const [path, kept] = [layout.spoolReady, layout.spoolRetained].map((folder) =>
-      join(folder, `${spoolId}.sgf`),
-    );
-    if (!existsSync(path!)) return;
-    const recipients = recipientsOf(spoolId, path!).map((recipient, index) => {
+    const path = join(layout.spoolReady, `${spoolId}.sgf`);
+    const kept = join(layout.spoolRetained, `${spoolId}.sgf`);
+    if (!existsSync(path)) return;
+    const recipients = recipientsOf(spoolId, path).map((recipient, index) => {
       const queueId = route(spoolId, recipient, index);
       return {
         recipient,
@@ -99,7 +98,7 @@ export function fakePipeline(gateway: FakeGateway, delivered: string[]): () => P
         isIncomplete: queueId === null,
       };
     });
-    renameSync(path!, kept!);
+    renameSync(path, kept);
     removePriorProgress(layout, spoolId);
     const queued = recipients.flatMap(({ copies }) => copies.map(({ queueId }) => queueId));
     await gateway.tell({
