@@ -7,13 +7,13 @@
  * meantime are not sent again. The messages are then scanned once more, for the reports that those markers depend on,
  * and because a message that is recorded as adopted but missing would count as delivered.
  *
- * Everything that is not explicitly excluded is included, so new kinds of file are backed up automatically.
+ * Everything that node/platform/config/file-fates.ts does not exclude is included.
  */
 
 import { type Dirent, existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { listPathsWithoutBackup } from '#node/platform/config/file-fates.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { catchingUpFlagPath, takeoverFlagPath } from '#node/storage/conversations/mark-files.ts';
 
 export const MESSAGE_FILE_SUFFIX = '.sgf';
 
@@ -59,50 +59,13 @@ export const isMessageFile = (layout: Layout, path: string): boolean =>
     : mailFolders(layout).some((folder) => path.startsWith(`${folder}/`));
 
 function excludedPaths(layout: Layout): ReadonlySet<string> {
-  const { root, ledger, web } = layout;
   return new Set([
-    // Specific to the running processes or to this machine.
-    join(root, 'run'),
-    join(root, 'lost+found'),
-    layout.processLocks,
-    layout.unpackedBackup,
-    layout.restoreMarker,
-    layout.sendFence,
-    layout.clockComparison,
-    layout.policyLeaseFile,
-    layout.queueRequests,
-    layout.levels,
-    takeoverFlagPath(layout.conversations),
-    catchingUpFlagPath(layout.conversations),
-    // The log is copied through `ledger`, at a single position. A stale copy of etcd's data could undo changes.
-    ...['log', 'head', 'open', 'snapshots', 'rebuilt', 'purge'].map((name) => join(ledger, name)),
-    layout.etcd,
-    // Can be rebuilt.
-    join(root, 'cache'),
-    join(root, 'models'),
-    // An erasure may finish during the backup, so all are applied again after a restore.
-    layout.erasureProgress,
+    ...listPathsWithoutBackup(layout),
     // Copied as snapshots.
     ...historyFolders(layout),
     webmailRowsFolder(layout),
     layout.traceReplicaIndexes,
     layout.traceReplicas,
-    // Messages that are not yet accepted, or already finished.
-    layout.spoolIncoming,
-    layout.spoolSpare,
-    layout.scratch,
-    layout.queueIncoming,
-    layout.queueSpare,
-    layout.webmailIncoming,
-    layout.webmailSpare,
-    layout.portalIncoming,
-    layout.portalSpare,
-    layout.portalBackendIncoming,
-    layout.systemMailIncoming,
-    layout.webmailDrafts,
-    // May contain keys that have since been erased.
-    join(root, 'diverged'),
-    join(web, 'imports'),
   ]);
 }
 

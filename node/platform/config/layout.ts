@@ -1,5 +1,5 @@
 /**
- * Every path in a gateway's data folder, with the processes that use it.
+ * Every path in a gateway's data folder, with the processes that use it. Each also needs a row in file-fates.ts.
  *
  * Sockets are under `run/`, which `receive` and `send` cannot read.
  */

@@ -1,0 +1,42 @@
+/** The table of the files in the data folder. */
+import assert from 'node:assert/strict';
+import { relative } from 'node:path';
+import { it } from 'node:test';
+import { findFileFate, listPathsWithoutBackup } from '#node/platform/config/file-fates.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+
+const layout = dataLayout('/data');
+
+it('takes the fate of a file from the deepest row', () => {
+  const paths = ['tls/receive.pem', 'tls/shared-web/server.pem', 'spool/hold/1.sgf', 'spool/hold/sms-usage'];
+  assert.deepEqual(
+    paths.map((path) => findFileFate(path)?.fate),
+    ['machine', 'derived', 'replicated', 'machine'],
+  );
+});
+
+it('does not classify a new file in a folder whose entries have different fates', () => {
+  for (const folder of ['', 'web/', 'spool/', 'queue/state/', 'ledger/', 'levels/', 'trace/', 'decisions/'])
+    assert.equal(findFileFate(`${folder}unknown.json`), null, folder);
+});
+
+it('covers every socket', () => {
+  for (const [name, path] of Object.entries(layout))
+    if (name.endsWith('Socket'))
+      assert.equal(findFileFate(relative(layout.root, path))?.fate, 'machine', name);
+});
+
+it('keeps messages, keys and passwords in backups, and the data of etcd out', () => {
+  const excluded = listPathsWithoutBackup(layout);
+  const isExcluded = (path: string): boolean => excluded.some((row) => `${path}/`.startsWith(`${row}/`));
+  for (const name of [
+    'spoolReady',
+    'queueReady',
+    'keys',
+    'send',
+    'routePasswords',
+    'offlineJournal',
+  ] as const)
+    assert.ok(!isExcluded(layout[name]), name);
+  assert.ok(isExcluded(layout.etcd));
+});
