@@ -6,6 +6,7 @@
  */
 import { z } from 'zod';
 import { LogError, type LogStatus, type NewEvent, type Position } from '#consensus/event-log.ts';
+import { REPLICATION_TIMING } from '#consensus/replicated/timing.ts';
 import { Lock } from '#domain/kernel/lock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -25,6 +26,8 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 /** An election or a restart of etcd is over sooner, and needs no offline changes. */
 const OUTAGE_MIN_MS = 2000;
 const SAVE_CONTACT_INTERVAL_MS = 60_000;
+/** The log still counts as writable for this long after the link has failed. */
+const OUTAGE_DETECTION_MS = REPLICATION_TIMING.pollMs + REPLICATION_TIMING.pollTimeoutMs;
 
 const positionSchema = z.string().transform(BigInt);
 const generationSchema = z.int();
@@ -110,7 +113,8 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
       Math.abs(nowMs() - outageSinceMs) >= OUTAGE_MIN_MS;
     const untilMs = limitMs === 'off' || contactMs === null ? null : contactMs + limitMs;
     const changes = allJournals().reduce((sum, entry) => sum + entry.changes.size, 0);
-    return { active: isCutOff && isWithinLimits(), untilMs, changes };
+    const upToDateAtMs = contactMs === null ? null : contactMs - OUTAGE_DETECTION_MS;
+    return { active: isCutOff && isWithinLimits(), untilMs, changes, upToDateAtMs };
   }
 
   /** Also accepts lines while there is a majority, because the gateway works offline until its merge is complete. */
@@ -125,9 +129,9 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
   return {
     status: async () => status(),
     async poll() {
-      const { writable, writeBlocker, mode } = log.status();
+      const { writable, writeBlocker, mode, localHead, quorumHead } = log.status();
       outageSinceMs = writeBlocker === 'no-quorum' ? (outageSinceMs ?? nowMs()) : null;
-      if (!writable || mode === 'single' || limitMs === 'off') return;
+      if (!writable || mode === 'single' || localHead < (quorumHead ?? 0n)) return;
       const now = nowMs();
       if (savedContactMs === null || Math.abs(now - savedContactMs) >= SAVE_CONTACT_INTERVAL_MS) {
         if (!(await isSupported())) return;

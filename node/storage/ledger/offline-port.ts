@@ -19,6 +19,8 @@ export interface OfflineStatus {
   readonly untilMs: number | null;
   /** The number of changes in the journal, including those that are set aside. */
   readonly changes: number;
+  /** When this gateway was last known to have every change, also before a restart. Null if that was never recorded. */
+  readonly upToDateAtMs: number | null;
 }
 
 /** A data key that was created offline, wrapped with a key that is in the vault. */

@@ -24,7 +24,7 @@ export interface Alert {
   readonly of: 'gateway' | 'cluster';
   /** Sent immediately, because the condition cannot flap. Other alerts are sent once they have been active for a while. */
   readonly isUrgent?: boolean;
-  /** It repeats another gateway's alert, so it is shown but not sent. */
+  /** It repeats or supplements another alert, so it is shown but not sent. */
   readonly isEcho?: boolean;
 }
 
@@ -88,6 +88,7 @@ const KINDS: Readonly<Record<AlertCode, AlertKind>> = {
   superseded: gatewayAlert('/cluster'),
   'mails-stranded': gatewayAlert('/cluster'),
   'mails-taken-over': gatewayAlert('/cluster'),
+  'out-of-date': echo(gatewayAlert('/cluster')),
   'offline-limit': gatewayAlert('/cluster'),
   'offline-changes': gatewayAlert('/cluster'),
   'member-disk-full': echo(gatewayAlert('/cluster')),

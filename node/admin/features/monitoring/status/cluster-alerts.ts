@@ -88,9 +88,12 @@ function takeoverAlerts({ condition, members }: ClusterSummary, copies: ShadowCo
   return alerts;
 }
 
-export function offlineAlerts({ condition, offline }: ClusterSummary, nowMs: number): Alert[] {
-  const { active, untilMs, changes: count, isStuck } = offline;
+export function offlineAlerts({ condition, offline, members }: ClusterSummary, nowMs: number): Alert[] {
+  const { active, untilMs, changes: count, isStuck, upToDateAtMs } = offline;
   const alerts: Alert[] = [];
+  const hasOtherVoters = members.some((member) => !member.isSelf && isVoting(member));
+  if (upToDateAtMs !== null && hasOtherVoters && NO_MAJORITY_CONDITIONS.includes(condition))
+    alerts.push(createAlert('amber', 'out-of-date', { time: formatTime(upToDateAtMs) }));
   if (untilMs !== null && NO_MAJORITY_CONDITIONS.includes(condition) && (active || nowMs >= untilMs)) {
     const params = { time: formatTime(untilMs), ...(!active && { context: 'ended' }) };
     alerts.push(

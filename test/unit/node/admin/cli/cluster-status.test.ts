@@ -140,7 +140,13 @@ describe('without a majority', () => {
 
   it('says until when the gateway works offline, and what only it has', async () => {
     const offline = async (active: boolean, hours: number, isStuck = false): Promise<string> => {
-      const state = { active, untilMs: Date.now() + hours * 60 * MINUTE_MS, changes: 3, isStuck };
+      const state = {
+        active,
+        untilMs: Date.now() + hours * 60 * MINUTE_MS,
+        changes: 3,
+        upToDateAtMs: null,
+        isStuck,
+      };
       return (await output(apart, { cluster: { ...glanceOf(apart)!, offline: state } })).text;
     };
     assert.match(

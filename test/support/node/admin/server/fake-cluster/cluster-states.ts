@@ -195,6 +195,6 @@ export const newcomer = member('gw-4', { role: 'gateway', site: 'Bremen', versio
 
 /** The same, as the health endpoint reports it. */
 export function glanceOf({ condition, generation, members, room }: ClusterStatus): ClusterSummary | null {
-  const offline = { active: false, untilMs: null, changes: 0, isStuck: false };
+  const offline = { active: false, untilMs: null, changes: 0, upToDateAtMs: null, isStuck: false };
   return condition && { condition, generation, members, room, engineFault: '', offline };
 }
