@@ -103,9 +103,9 @@ export abstract class LevelLog implements LocalLog {
     return followTail(this.store, from, handler, this.closing.signal);
   }
 
-  signExport(): SignedHead {
+  signExport(statement?: string): SignedHead {
     const { clusterId, signer, clock = SYSTEM_CLOCK } = this.#options;
-    return signHead('export', this.store.state, { clusterId, signer, atMs: clock.nowMs() });
+    return signHead('export', this.store.state, { clusterId, signer, atMs: clock.nowMs(), statement });
   }
 
   copy(): AsyncGenerator<LogChunk> {

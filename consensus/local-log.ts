@@ -29,8 +29,8 @@ export interface LocalLog extends EventLog {
   readonly notices: readonly string[];
   /** Like `read`, but in chunks of several hundred events. */
   readChunks(from: Position, to?: Position): AsyncIterable<StoredEvent[]>;
-  /** Signs the current head for an export, attesting where the log ended and when. */
-  signExport(): SignedHead;
+  /** Signs the current head for an export, attesting where the log ended and when, and the statement. */
+  signExport(statement?: string): SignedHead;
   /** A consistent copy of events, vault and checkpoints, for a backup. */
   copy(): AsyncIterable<LogChunk>;
   /** The position of the last redaction event; 0 if there is none. */

@@ -3,7 +3,7 @@
  *
  * The signed data is lines of text, so that other programs can verify it: purpose and format, cluster, generation,
  * position, hash, time, node. No field may contain a line feed. The purpose prevents one kind from being passed off as
- * the other.
+ * the other. An export's statement is a further line, with format 2.
  */
 import type { Head } from './event-log.ts';
 import { type KeyRing, type Signer, verifyMessageSignature } from './signing.ts';
@@ -15,6 +15,8 @@ export interface SignedHead extends Head {
   readonly clusterId: string;
   readonly atMs: number;
   readonly node: string;
+  /** For an export only: what the exporter declares about it. Opaque to `consensus/`. */
+  readonly statement?: string;
   /** Ed25519 signature of the lines. */
   readonly signature: Uint8Array;
 }
@@ -24,11 +26,11 @@ type Unsigned = Omit<SignedHead, 'signature'>;
 export function signHead(
   purpose: HeadPurpose,
   head: Head,
-  context: { clusterId: string; atMs: number; signer: Signer },
+  context: { clusterId: string; atMs: number; signer: Signer; statement?: string | undefined },
 ): SignedHead {
   const { position, hash, generation } = head;
-  const { clusterId, atMs, signer } = context;
-  const unsigned = { purpose, clusterId, generation, position, hash, atMs, node: signer.node };
+  const { clusterId, atMs, signer, statement } = context;
+  const unsigned = { purpose, clusterId, generation, position, hash, atMs, node: signer.node, ...(statement !== undefined && { statement }) };
   return { ...unsigned, signature: signer.sign(Buffer.from(formatHead(unsigned))) };
 }
 
@@ -38,13 +40,14 @@ export function verifySignedHead(signed: SignedHead, keys: KeyRing): boolean {
 
 function formatHead(head: Unsigned): string {
   const fields = [
-    `sealgate ${head.purpose} 1`,
+    `sealgate ${head.purpose} ${head.statement === undefined ? 1 : 2}`,
     head.clusterId,
     head.generation,
     head.position,
     Buffer.from(head.hash).toString('hex'),
     head.atMs,
     head.node,
+    ...(head.statement === undefined ? [] : [head.statement]),
   ];
   if (fields.some((field) => String(field).includes('\n')))
     throw new TypeError('a line feed in a signed head');

@@ -4,7 +4,8 @@
     python3 verify-export.py log.jsonl [tsa-roots.pem]
 
 Requires PyNaCl (Debian: python3-nacl). Given a file of root certificates, it verifies each timestamp with `openssl ts`; otherwise it
-only checks that each timestamp covers this log. Exits with 0 if the export is complete and unmodified, or with 1 and the first bad line.
+only checks that each timestamp covers this log. Exits with 0 if the export is unmodified, or with 1 and the first bad line. An export that
+says what it lacks is reported as INCOMPLETE.
 """
 import base64
 import hashlib
@@ -83,11 +84,24 @@ HEAD = {
     "clusterId": text, "generation": count, "position": decimal, "hash": digest, "atMs": count, "node": text,
     "signature": base64url,
 }
+MISSING = {
+    "no-majority": {"sinceMs": count}, "behind": {"count": count}, "absent-gateway": {"node": text},
+    "offline-changes": {"count": count}, "pending-records": {"count": count}, "diverged-events": {"node": text, "count": count},
+}
+
+
+def missing(value):
+    require(isinstance(value, list) and value, "expected a list that is not empty")
+    return [fields(item, {"kind": text, **MISSING[item["kind"]]}) for item in value]
+
+
+def to_json(value):
+    return json.dumps(value, ensure_ascii=False, separators=(",", ":"))
 
 
 def parse_line(line):
     value = json.loads(line.decode())
-    canonical = json.dumps(value, ensure_ascii=False, separators=(",", ":")) + "\n"
+    canonical = to_json(value) + "\n"
     require(canonical.encode() == line, "the line is not in canonical form")
     return value
 
@@ -103,12 +117,13 @@ def join_lines(*values):
 class Log:
     def __init__(self, header, roots):
         header = fields(header, HEADER)
-        require(header["format"] == "sealgate-log-export" and header["version"] in (1, 2), "unsupported format or version")
+        require(header["format"] == "sealgate-log-export" and header["version"] in (1, 2, 3), "unsupported format or version")
         self.version = header["version"]
         self.cluster, self.keys, self.roots = header["clusterId"], header["keys"], roots
         self.position, self.hash, self.generation = 0, bytes(32), 1
         self.unstamped = {}  # Position -> hash, for events after the last timestamped head.
         self.timestamps, self.has_ended = 0, False
+        self.missing = []
         self.redacted_by = {}  # Position -> position of the last redaction event that changed it.
         self.unconfirmed = {}  # Position of a redaction event -> {position: hash of the new content}.
 
@@ -117,10 +132,12 @@ class Log:
         require(isinstance(line, dict) and len(line) == 1, "expected an object with one field")
         [(name, value)] = line.items()
         if name == "event":
-            is_redacted = self.version == 2 and "redactedBy" in value
+            is_redacted = self.version >= 2 and "redactedBy" in value
             return self.verify_event(fields(value, REDACTED_EVENT if is_redacted else EVENT))
         require(name in ("checkpoint", "end"), "unknown record type")
-        self.verify_head("export" if name == "end" else "checkpoint", fields(value, HEAD))
+        head = fields(value, {**HEAD, "missing": missing} if name == "end" and self.version == 3 else HEAD)
+        self.verify_head("export" if name == "end" else "checkpoint", head)
+        self.missing = head.get("missing", [])
         self.has_ended = name == "end"
         require(not (self.has_ended and self.unconfirmed), "a redacted event has no redaction event")
 
@@ -165,7 +182,10 @@ class Log:
         actual = (head["clusterId"], head["position"], head["hash"], head["generation"])
         require(actual == expected, "the signed head does not match this log")
         values = (head["clusterId"], head["generation"], head["position"], head["hash"].hex(), head["atMs"], head["node"])
-        self.verify_signature(join_lines(f"sealgate {purpose} 1", *values), head)
+        if "missing" in head:
+            self.verify_signature(join_lines(f"sealgate {purpose} 2", *values, to_json(head["missing"])), head)
+        else:
+            self.verify_signature(join_lines(f"sealgate {purpose} 1", *values), head)
 
     def verify_timestamp(self, stamp):
         position, token = decimal(stamp["position"]), base64url(stamp["token"])
@@ -197,6 +217,7 @@ def verify(path, roots=None):
         except (VerificationError, CryptoError, ValueError, KeyError, TypeError, struct.error) as error:
             return False, f"FAILED line {number}: {error}"
     report = [f"OK {log.position} events, {log.timestamps} timestamps" + ("" if roots else " (timestamp signatures not verified)")]
+    report += [f"INCOMPLETE: {to_json(item)}" for item in log.missing]
     if log.redacted_by:
         report += [f"{len(log.redacted_by)} redacted events, whose content is proved only as of their erasure"]
     report += [f"signed by {node}, key {hashlib.sha256(bytes(key)).hexdigest()}" for node, key in log.keys.items()]

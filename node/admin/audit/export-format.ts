@@ -9,6 +9,7 @@
  *   {"end":{…}}                               the head, signed by the ledger for this export
  *
  * Version 2 differs only in the field `redactedBy` of redacted events, and is written only if the log has any.
+ * Version 3 adds the signed field `missing` to the end, and is written only if the export lacks something.
  *
  * Each line has one canonical form (fixed field order, no white space) and must round-trip to the same bytes, so that
  * no change can hide in the notation. A payload is written as text if it is valid UTF-8, and as base64url otherwise.
@@ -29,7 +30,7 @@ const countSchema = z.number().int().nonnegative();
 
 const headerSchema = z.strictObject({
   format: z.literal(FORMAT_NAME),
-  version: z.literal([1, 2]),
+  version: z.literal([1, 2, 3]),
   clusterId: wellFormedString,
   keys: z.record(z.string(), base64urlSchema),
 });
@@ -63,10 +64,44 @@ const headSchema = z.strictObject({
   signature: base64urlSchema,
 });
 
+/** Something that has happened, or may have, and that the export does not contain. */
+export type MissingEvents =
+  /** Changes made on other gateways since this time. */
+  | { readonly kind: 'no-majority'; readonly sinceMs: number }
+  /** Events that the majority has, and this gateway has not received. */
+  | { readonly kind: 'behind'; readonly count: number }
+  /** Whatever this gateway has done since it was cut off. */
+  | { readonly kind: 'absent-gateway'; readonly node: string }
+  | { readonly kind: 'offline-changes'; readonly count: number }
+  | { readonly kind: 'pending-records'; readonly count: number }
+  | { readonly kind: 'diverged-events'; readonly node: string; readonly count: number };
+
+const missingSchema: z.ZodType<MissingEvents[]> = z
+  .array(
+    z.discriminatedUnion('kind', [
+      z.strictObject({ kind: z.literal('no-majority'), sinceMs: countSchema }),
+      z.strictObject({ kind: z.literal('behind'), count: countSchema }),
+      z.strictObject({ kind: z.literal('absent-gateway'), node: wellFormedString }),
+      z.strictObject({ kind: z.literal('offline-changes'), count: countSchema }),
+      z.strictObject({ kind: z.literal('pending-records'), count: countSchema }),
+      z.strictObject({ kind: z.literal('diverged-events'), node: wellFormedString, count: countSchema }),
+    ]),
+  )
+  .min(1);
+
+/** The statement that the ledger signs with the end. Parsing puts the fields in their canonical order. */
+export const formatStatement = (missing: readonly MissingEvents[]): string | undefined =>
+  missing.length === 0 ? undefined : JSON.stringify(missingSchema.parse(missing));
+
+export const parseStatement = ({ statement }: SignedHead): MissingEvents[] =>
+  statement === undefined ? [] : missingSchema.parse(JSON.parse(statement));
+
+const endSchema = headSchema.extend({ missing: missingSchema.optional() });
+
 const lineSchema = z.union([
   z.strictObject({ event: eventSchema }),
   z.strictObject({ checkpoint: headSchema }),
-  z.strictObject({ end: headSchema }),
+  z.strictObject({ end: endSchema }),
 ]);
 
 export type ExportHeader = z.infer<typeof headerSchema>;
@@ -118,6 +153,7 @@ export function formatHeadLine(kind: 'checkpoint' | 'end', head: SignedHead): st
     atMs,
     node,
     signature: toBase64Url(head.signature),
+    ...(head.statement !== undefined && { missing: parseStatement(head) }),
   };
   return `${JSON.stringify({ [kind]: fields })}\n`;
 }
@@ -159,9 +195,11 @@ function toExportLine(parsed: z.infer<typeof lineSchema>): ExportLine {
   return { kind: 'event', event };
 }
 
-function toSignedHead(purpose: HeadPurpose, parsed: z.infer<typeof headSchema>): SignedHead {
+function toSignedHead(purpose: HeadPurpose, { missing = [], ...parsed }: z.infer<typeof endSchema>): SignedHead {
+  const statement = formatStatement(missing);
   return {
     ...parsed,
+    ...(statement !== undefined && { statement }),
     purpose,
     position: BigInt(parsed.position),
     hash: Buffer.from(parsed.hash, 'hex'),

@@ -7,7 +7,7 @@ import { open, rename, rm } from 'node:fs/promises';
 import { LogError, type Position } from '#consensus/event-log.ts';
 import type { SignedHead } from '#consensus/signed-head.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { formatEventLine, formatHeaderLine, formatHeadLine } from './export-format.ts';
+import { formatEventLine, formatHeaderLine, formatHeadLine, formatStatement, type MissingEvents } from './export-format.ts';
 import { readUntil } from './read-until.ts';
 
 const CHECKPOINT_BATCH_SIZE = 100;
@@ -26,20 +26,21 @@ export interface ExportSummary {
   /** Hash of the last event, hex. */
   readonly head: string;
   readonly exportedAtMs: number;
+  readonly missing: readonly MissingEvents[];
 }
 
-export async function exportLog(ledger: ExportSource, path: string): Promise<ExportSummary> {
+export async function exportLog(ledger: ExportSource, path: string, missing: readonly MissingEvents[] = []): Promise<ExportSummary> {
   const partialFile = `${path}.part`;
   const file = await open(partialFile, 'w', 0o600);
   try {
-    const chunks = exportChunks(ledger);
+    const chunks = exportChunks(ledger, missing);
     let chunk = await chunks.next();
     for (; !chunk.done; chunk = await chunks.next()) await file.writeFile(chunk.value);
     const { position, hash, atMs } = chunk.value;
     await file.sync();
     await file.close();
     await rename(partialFile, path);
-    return { events: String(position), head: Buffer.from(hash).toString('hex'), exportedAtMs: atMs };
+    return { events: String(position), head: Buffer.from(hash).toString('hex'), exportedAtMs: atMs, missing };
   } catch (error) {
     await file.close();
     await rm(partialFile, { force: true });
@@ -48,14 +49,19 @@ export async function exportLog(ledger: ExportSource, path: string): Promise<Exp
 }
 
 /** Yields the export in chunks, and returns the signed head that ends it. */
-export async function* exportChunks(ledger: ExportSource): AsyncGenerator<string, SignedHead> {
+export async function* exportChunks(ledger: ExportSource, missing: readonly MissingEvents[] = []): AsyncGenerator<string, SignedHead> {
   const { clusterId } = await ledger.identity();
-  const head = await ledger.signExport();
+  const statement = formatStatement(missing);
+  const head = await ledger.signExport(statement);
+  if (head.statement !== statement)
+    throw new LogError('version-conflict', 'the gateway still runs an earlier version: restart it, then export again');
   const checkpoints = readCheckpointsUntil(ledger, head.position);
   let checkpoint = await checkpoints.next();
   const signers = Object.entries(await ledger.signers());
   const keys = signers.map(([node, raw]) => [node, Buffer.from(raw).toString('base64url')] as const);
-  const version = (await ledger.lastRedaction()) > 0n ? 2 : 1;
+  // The lowest version that will do, so that earlier verifiers accept as many exports as possible.
+  const completeVersion = (await ledger.lastRedaction()) > 0n ? 2 : 1;
+  const version = statement === undefined ? completeVersion : 3;
   let text = formatHeaderLine(clusterId, Object.fromEntries(keys), version);
   for await (const event of readUntil(ledger, { position: head.position })) {
     if ((event.redacted ?? 0n) > head.position)

@@ -116,17 +116,19 @@ export function createDisclosureRecorder(ports: DisclosurePorts, pseudonymize: A
   };
 }
 
+/** The paths of the records that wait for the log. */
+export const listPendingDisclosures = ({ web }: DisclosurePorts['layout']): string[] =>
+  (existsSync(web) ? readdirSync(web) : []).filter((name) => PENDING_FILE.test(name)).map((name) => join(web, name));
+
 /** Appends the pending records if the log is writable. */
 export async function flushPendingDisclosures(
   ports: DisclosurePorts,
   pseudonymize: AddressReplacer = () => null,
 ): Promise<void> {
-  const { web } = ports.layout;
-  const names = existsSync(web) ? readdirSync(web).filter((name) => PENDING_FILE.test(name)) : [];
-  for (const name of names) {
-    const pending = JSON.parse(readFileSync(join(web, name), 'utf8')) as PendingDisclosure;
+  for (const path of listPendingDisclosures(ports.layout)) {
+    const pending = JSON.parse(readFileSync(path, 'utf8')) as PendingDisclosure;
     const redacted = mapStrings(pending, (text) => replaceAddresses(text, pseudonymize));
     if (!(await tryAppend(ports, redacted))) return;
-    rmSync(join(web, name));
+    rmSync(path);
   }
 }

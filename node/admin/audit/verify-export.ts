@@ -5,7 +5,7 @@
  * Anyone with a gateway's signing key can forge a different history. An auditor who has the public keys from another
  * source passes them as `publicKeys`. Otherwise the report lists the keys for manual comparison.
  */
-import { createHash, type KeyObject } from 'node:crypto';
+import type { KeyObject } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { encodeCanonical, NO_HASH, sha256Digest } from '#consensus/event-codec.ts';
 import type { Position, StoredEvent } from '#consensus/event-log.ts';
@@ -13,7 +13,8 @@ import { isRedaction } from '#consensus/redaction.ts';
 import { RedactionCheck, type RedactionProblem } from '#consensus/redaction-check.ts';
 import { type SignedHead, verifySignedHead } from '#consensus/signed-head.ts';
 import { ed25519PublicKey, type KeyRing, verifySignature } from '#consensus/signing.ts';
-import { type ExportHeader, parseHeader, parseLine } from './export-format.ts';
+import { type ExportHeader, type MissingEvents, parseHeader, parseLine, parseStatement } from './export-format.ts';
+import { keyFingerprint } from './signing-keys.ts';
 import { type TimeStampOptions, type TimeStampReport, TimeStampVerifier } from './time-stamp-verifier.ts';
 
 const LINE_BYTES_MAX = 16 * 1024 * 1024; // A 1 MiB payload grows at most sixfold in JSON.
@@ -34,6 +35,8 @@ export interface AuditReport {
   readonly redacted: { readonly events: number; readonly lastAtMs: number | null };
   /** When the ledger signed the end of this file, or null if the signed end is missing. */
   readonly exportedAtMs: number | null;
+  /** What the export lacks, according to its signed end. It can be valid without being complete. */
+  readonly missing: readonly MissingEvents[];
   /** The first verification error, or null if the export is valid. Position 0 is the header. */
   readonly firstWrong: {
     readonly position: string;
@@ -108,7 +111,7 @@ class ExportVerifier {
     if (!this.failure && !this.#end) this.#fail('the file ends without the signed end: its tail is missing');
     const keys = Object.entries(this.#header?.keys ?? {}).map(([node, raw]) => ({
       node,
-      fingerprint: createHash('sha256').update(Buffer.from(raw, 'base64url')).digest('hex'),
+      fingerprint: keyFingerprint(raw),
     }));
     return {
       ok: this.failure === null,
@@ -119,6 +122,7 @@ class ExportVerifier {
       stamps: this.#stamps.report(),
       redacted: this.#redacted,
       exportedAtMs: this.#end?.atMs ?? null,
+      missing: this.#end ? parseStatement(this.#end) : [],
       firstWrong: this.failure,
     };
   }
@@ -196,6 +200,8 @@ class ExportVerifier {
     if (!verifySignedHead(head, this.#keys))
       throw new VerificationError(`${label} is not signed by ${head.node}`, currentPosition);
     if (kind === 'end') {
+      if ((head.statement !== undefined) !== (this.#header?.version === 3))
+        throw new VerificationError(`${label} does not match the version in the header`, currentPosition);
       assertRedactions(this.#redactions.findUnconfirmed());
       this.#end = head;
     } else {

@@ -291,7 +291,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     directories: directoriesService(deps),
     delegates: delegatesService(deps),
     erasure: erasureService({ ...deps, ca }),
-    logExport: createLogExportService(ledger, nowMs),
+    logExport: createLogExportService(deps),
     checkpointStamps: createCheckpointStampsService(deps),
     policy,
     decisions: decisionsService({ ...deps, traces: trace }),

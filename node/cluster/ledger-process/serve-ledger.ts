@@ -78,7 +78,7 @@ export function createLedgerService(
       identity: () => ({ clusterId, node, publicKey }),
       signers: () => ({ ...signers(), [node]: publicKey }),
       checkpoints: ({ from, limit }) => log.checkpoints.list(from, Math.min(limit, CHECKPOINTS_MAX)),
-      signExport: () => log.signExport(),
+      signExport: (request) => log.signExport(request?.statement),
       saveSnapshot: ({ name, head, data }) => log.snapshots.save(name, head, data),
       loadSnapshot: async ({ name }) => {
         const snapshot = await log.snapshots.load(name);

@@ -65,7 +65,7 @@ export function createLedgerClient(socketPath: string, waitMs: number = LEDGER_W
     identity: () => call('identity', null),
     signers: () => call('signers', null),
     checkpoints: (from, limit) => call('checkpoints', { from, limit }),
-    signExport: () => call('signExport', null),
+    signExport: (statement) => call('signExport', statement === undefined ? null : { statement }),
     snapshots: {
       async save(name, head, data) {
         if (data.length > SNAPSHOT_BYTES_MAX) {

@@ -54,8 +54,8 @@ export interface LedgerPort {
   signers(): Promise<Readonly<Record<string, Uint8Array>>>;
   /** Signed checkpoints at or after `from`, in order, at most `limit`. */
   checkpoints(from: Position, limit: number): Promise<readonly SignedHead[]>;
-  /** The current head, signed for an export. */
-  signExport(): Promise<SignedHead>;
+  /** The current head, signed for an export together with a one-line statement about it. */
+  signExport(statement?: string): Promise<SignedHead>;
   /** For projections; a snapshot has at most SNAPSHOT_BYTES_MAX. */
   readonly snapshots: SnapshotStore;
   readonly vault: VaultPort;

@@ -30,7 +30,7 @@ export interface LedgerCalls {
   identity(): Result<LedgerPort['identity']>;
   signers(): Result<LedgerPort['signers']>;
   checkpoints(request: { from: Position; limit: number }): readonly SignedHead[];
-  signExport(): SignedHead;
+  signExport(request: { statement: string } | null): SignedHead;
   saveSnapshot(request: { name: string; head: Head; data: Uint8Array }): void;
   loadSnapshot(request: { name: string }): Result<LedgerPort['snapshots']['load']>;
   vaultGet(request: { name: string }): Uint8Array | null;

@@ -20,7 +20,7 @@ const WITHOUT_COMMAND: Exceptions = {
   'it serves the columns and the selection of a table': 'mails.summaries queue.actOnQueued',
   'the editor of the page turns its fields into YAML': 'policy.sourceOf',
   'the command finds the same answer by itself, also without a running page':
-    'queue.explainRoute audit.difference',
+    'queue.explainRoute audit.difference logExport.signingKeys',
   'the page compares it with the address in the browser': 'alarms.pageUrl',
   'it decides which page shows an address': 'people.locate',
   'a command calls a procedure that does this and more':

@@ -5,6 +5,7 @@ import { useDebouncedValue } from '@mantine/hooks';
 import { IconBook2 } from '@tabler/icons-react';
 import { keepPreviousData, useInfiniteQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
+import type { TFunction } from 'i18next';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -25,6 +26,8 @@ import { Hint } from '#ui/components/text.tsx';
 import { fromWallTime } from '#ui/components/time-zone.ts';
 import { type Form, useForm } from '#ui/components/use-form.ts';
 import { EventPanel, eventColumns } from './event-table.tsx';
+import { describeMissing, MissingEventsNotice } from './missing-events.tsx';
+import { SigningKeysButton } from './signing-keys.tsx';
 
 const DEBOUNCE_MS = 250;
 const PAGE_ROWS = 50;
@@ -75,11 +78,14 @@ async function fetchPage(criteria: Criteria, before: string | null, signal: Abor
   return { rows, next };
 }
 
-const fetchAllRows = (criteria: Criteria) =>
-  fetchByCursor(
-    (before) => api.audit.events.query({ ...criteria, before, limit: RESPONSE_ROWS_MAX }),
+async function fetchAllRows(t: TFunction, criteria: Criteria, canSeeMissing: boolean) {
+  const missing = canSeeMissing ? await api.logExport.missing.query() : [];
+  const warnings = missing.map((item) => describeMissing(t, item));
+  return fetchByCursor(
+    async (before) => ({ ...(await api.audit.events.query({ ...criteria, before, limit: RESPONSE_ROWS_MAX })), warnings }),
     EXPORT_RESPONSES_MAX,
   );
+}
 
 export function AuditLogPage() {
   const { t } = useTranslation();
@@ -102,7 +108,8 @@ export function AuditLogPage() {
   const names = Object.entries(t('event', { returnObjects: true }) as Record<string, string>);
   return (
     <>
-      <PageHeader title={t('log.title')} lead={t('log.lead')} actions={<LogExportButton />} />
+      <PageHeader title={t('log.title')} lead={t('log.lead')} actions={<><SigningKeysButton /><LogExportButton /></>} />
+      <MissingEventsNotice />
       <Surface flush>
         <FilterFields form={form} names={names} />
         <Events criteria={buildQuery(filters, names)} />
@@ -113,6 +120,7 @@ export function AuditLogPage() {
 
 function Events({ criteria }: { criteria: Criteria }) {
   const { t } = useTranslation();
+  const can = useCan();
   const [openRow, setOpenRow] = useState<AuditRow | null>(null);
   const query = useInfiniteQuery({
     queryKey: [...trpc.audit.events.pathKey(), criteria],
@@ -150,7 +158,7 @@ function Events({ criteria }: { criteria: Criteria }) {
             key={JSON.stringify(criteria)}
             name={t('log.title')}
             columns={columns}
-            rows={() => fetchAllRows(criteria)}
+            rows={() => fetchAllRows(t, criteria, can('logExport.missing'))}
           />
         </div>
       )}

@@ -1,15 +1,17 @@
 /** `sealgate audit`: search, export and verify the audit log. */
 
-import { createHash, randomUUID } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { VerifiedErasure } from '#node/admin/audit/erasure-proof.ts';
 import { EVENT_CATEGORIES } from '#node/admin/audit/event-category.ts';
+import type { MissingEvents } from '#node/admin/audit/export-format.ts';
 import type { AuditReport } from '#node/admin/audit/verify-export.ts';
-import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import { CommandFailed, nullIfFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import { ENTITY_KINDS } from '#node/admin/features/audit/log/audit-types.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import {
   arg,
   type CommandContext,
@@ -61,7 +63,12 @@ export const commands: Commands = {
       );
       const { actor, reason, ...columns } = EVENT_COLUMNS;
       const lines = table(rows, { ...columns, subject: formatSubject, actor, reason });
-      printRows(context, rows, lines, isTruncated ? [`the newest ${rows.length}; ${ALL_HINT}`] : []);
+      // A past state has no such list, and an organisation's operator may not see it.
+      const missing = context.asOfMs === undefined ? await context.api.logExport.missing.query().catch(nullIfFailed) : null;
+      printRows(context, rows, lines, [
+        ...(isTruncated ? [`the newest ${rows.length}; ${ALL_HINT}`] : []),
+        ...(missing ?? []).map((item) => `not included: ${describeMissing(item)}`),
+      ]);
     },
   }),
 
@@ -109,24 +116,25 @@ export const commands: Commands = {
 
   'audit export': command({
     summary: 'Export the whole log, signed, so that others can verify it',
-    details: 'The export is itself recorded.',
+    details: 'The export is itself recorded. If it lacks anything, such as changes made offline, it says so.',
     args: { file: arg('FILE') },
     options: { reason: optionalReason },
     async run(context, { file, reason }) {
       const { exportLog } = await import('#node/admin/audit/export-log.ts');
       await recordExport(context, reason);
-      const result = await withLedger(context, (ledger) => exportLog(ledger, file));
+      const result = await withLedger(context, async (ledger) => exportLog(ledger, file, await findMissing(context, ledger)));
       context.print(
         result,
         `${result.events} events written to ${file}`,
         `signed ${formatTime(result.exportedAtMs)}, newest event ${result.head}`,
+        result.missing.length > 0 && ['The export is INCOMPLETE. It lacks:', formatMissing(result.missing)],
       );
     },
   }),
 
   'audit verify': command({
     summary: 'Verify that an exported log is complete and unchanged',
-    details: 'Needs no gateway. Exits with 1 if verification fails.',
+    details: 'Needs no gateway. Exits with 1 if verification fails, but not for an unchanged export that says what it lacks.',
     args: { file: arg('FILE') },
     options: {
       stampRoots: option('FILE', 'Root certificates that you trust for time stamps'),
@@ -182,15 +190,25 @@ export const commands: Commands = {
   }),
 
   'audit key': command({
-    summary: 'Show the key that this gateway signs its log with',
+    summary: 'Show the keys with which current and former gateways have signed the log',
     details: 'Keep a copy separate from the exported files.',
     async run(context) {
-      const { node, publicKey, clusterId } = await withLedger(context, (ledger) => ledger.identity());
-      const fingerprint = createHash('sha256').update(publicKey).digest('hex');
+      const { keyFingerprint, listSigningKeys } = await import('#node/admin/audit/signing-keys.ts');
+      const [{ node, clusterId, ...identity }, keys] = await withLedger(context, (ledger) =>
+        Promise.all([ledger.identity(), listSigningKeys(ledger)]),
+      );
+      const publicKey = Buffer.from(identity.publicKey).toString('base64url');
+      const fingerprint = keyFingerprint(publicKey);
       context.print(
-        { node, clusterId, publicKey: Buffer.from(publicKey).toString('base64url'), fingerprint },
+        { node, clusterId, publicKey, fingerprint, keys },
         `${node}, key ${fingerprint}`,
         `log ${clusterId}`,
+        table(keys, {
+          gateway: (key) => key.node,
+          from: ({ fromMs }) => formatTime(fromMs),
+          until: ({ untilMs }) => (untilMs === null ? 'in use' : formatTime(untilMs)),
+          key: (key) => key.fingerprint,
+        }),
       );
     },
   }),
@@ -252,6 +270,32 @@ async function recordExport(context: CommandContext, reason: string): Promise<vo
   });
 }
 
+async function findMissing({ settings, layout }: CommandContext, ledger: LedgerPort): Promise<MissingEvents[]> {
+  const { findMissingEvents } = await import('#node/admin/features/audit/log-export/missing-events.ts');
+  const { createClusterClient } = await import('#node/cluster/administration/client.ts');
+  const cluster = createClusterClient(layout.ledgerSocket);
+  return findMissingEvents({ settings, layout, ledger, cluster }).finally(() => cluster.close());
+}
+
+function describeMissing(missing: MissingEvents): string {
+  switch (missing.kind) {
+    case 'no-majority':
+      return `any changes on other gateways since ${formatTime(missing.sinceMs)}, because the gateway is without a majority`;
+    case 'behind':
+      return `${plural(missing.count, 'event')} not yet received from the cluster`;
+    case 'absent-gateway':
+      return `any changes made offline on ${missing.node}, which is down or cut off`;
+    case 'offline-changes':
+      return `${plural(missing.count, 'change')} made offline and not yet merged`;
+    case 'pending-records':
+      return `${plural(missing.count, 'action')} waiting to be recorded`;
+    case 'diverged-events':
+      return `${plural(missing.count, 'diverged event')} that ${missing.node} kept outside the log after a recovery`;
+  }
+}
+
+const formatMissing = (missing: readonly MissingEvents[]): Lines => indent('  - ', missing.map(describeMissing));
+
 const loadVerifier = () => import('#node/admin/audit/verify-export.ts');
 
 async function readRoots(file: string) {
@@ -288,11 +332,16 @@ function formatVerification({
   clusterId,
   stamps,
   redacted,
+  missing,
 }: AuditReport): Lines {
   const validSummary = `${events} events and ${checkpoints} checkpoints are valid`;
+  const unchanged = `unchanged${redacted.events > 0 ? ' except for recorded erasures' : ''}`;
+  const exported = `the export of ${formatTime(exportedAtMs)}`;
   if (!firstError)
     return [
-      `complete and unchanged${redacted.events > 0 ? ' except for recorded erasures' : ''}: ${validSummary}, and none is missing up to the export of ${formatTime(exportedAtMs)}`,
+      missing.length === 0
+ ? `complete and ${unchanged}: ${validSummary}, and none is missing up to ${exported}`
+ : [`INCOMPLETE, but ${unchanged}: ${validSummary}. According to its signed statement, ${exported} lacks:`, formatMissing(missing)],
       redacted.events > 0 &&
         `${plural(redacted.events, 'event')} redacted, most recently ${formatTime(redacted.lastAtMs)}; the content of a redacted event is proved only as of its erasure`,
       `log ${clusterId}`,
@@ -307,7 +356,7 @@ function formatVerification({
 
 const formatSigners = ({ keys }: AuditReport): Lines => [
   keys.map(({ node, fingerprint }) => `signed by ${node}, key ${fingerprint}`),
-  'Compare the key with the one that the gateway shows: sealgate audit key',
+  'Compare the keys with those that the gateway shows: sealgate audit key',
 ];
 
 function formatStamps({ count, last, authorities, areTrusted }: AuditReport['stamps']): Lines {

@@ -109,7 +109,7 @@ function createReadOnlyLog(log: LevelEventLog, writeBlocker: WriteBlocker, reaso
     vault: log.vault,
     checkpoints: log.checkpoints,
     notices: log.notices,
-    signExport: () => log.signExport(),
+    signExport: (statement) => log.signExport(statement),
     copy: () => log.copy(),
     lastRedaction: () => log.lastRedaction(),
     purge: () => log.purge(),

@@ -7,7 +7,10 @@
 import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
-import { type ExportSource, exportChunks } from '#node/admin/audit/export-log.ts';
+import { exportChunks } from '#node/admin/audit/export-log.ts';
+import { listSigningKeys } from '#node/admin/audit/signing-keys.ts';
+import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { findMissingEvents, type MissingEventsDeps } from './missing-events.ts';
 
 const PATH = '/log-export/';
 const TICKET_TTL_MS = 60_000; // The UI fetches it immediately.
@@ -15,10 +18,16 @@ const TICKET_BYTES = 32;
 
 export type LogExportService = ReturnType<typeof createLogExportService>;
 
-export function createLogExportService(ledger: ExportSource, nowMs: () => number) {
+export function createLogExportService(deps: ServiceDeps & MissingEventsDeps) {
+  const { ledger, nowMs } = deps;
   /** Expiry time by ticket. */
   const tickets = new Map<string, number>();
+  async function* exportNow(): AsyncGenerator<string> {
+    yield* exportChunks(ledger, await findMissingEvents(deps));
+  }
   return {
+    findMissing: () => findMissingEvents(deps).catch(throwRefusal),
+    listSigningKeys: () => listSigningKeys(ledger).catch(throwRefusal),
     /** Returns a download path on this gateway that is valid once, for one minute. */
     async begin(): Promise<{ readonly path: string }> {
       for (const [issuedTicket, untilMs] of tickets) if (untilMs < nowMs()) tickets.delete(issuedTicket);
@@ -30,7 +39,7 @@ export function createLogExportService(ledger: ExportSource, nowMs: () => number
     redeem(ticket: string): AsyncIterable<string> | null {
       const untilMs = tickets.get(ticket) ?? 0;
       tickets.delete(ticket);
-      return untilMs < nowMs() ? null : exportChunks(ledger);
+      return untilMs < nowMs() ? null : exportNow();
     },
   };
 }

@@ -28,10 +28,10 @@ interface PendingAction {
   readonly by: Actor;
 }
 
-const pendingActionsPath = ({ layout }: RecordDeps): string => join(layout.web, 'machine-acts.json');
+const pendingActionsPath = ({ layout }: Pick<RecordDeps, 'layout'>): string => join(layout.web, 'machine-acts.json');
 
 /** Oldest first. */
-export const readPendingActions = (deps: RecordDeps): PendingAction[] =>
+export const readPendingActions = (deps: Pick<RecordDeps, 'layout'>): PendingAction[] =>
   JSON.parse(readTextIfExists(pendingActionsPath(deps)) ?? '[]') as PendingAction[];
 
 /** Resolves once the action is recorded, or after a timeout. */

@@ -89,6 +89,31 @@ describe('a second verifier', () => {
     assert.equal(secondVerifier(fileOf('changed-0')).code, 1);
   });
 
+  it('reports what an export lacks, and rejects a statement that was changed or removed', async () => {
+    const missing = [
+      { kind: 'no-majority', sinceMs: 1000 },
+      { kind: 'offline-changes', count: 7 },
+      { count: 11, node: 'gw-é', kind: 'diverged-events' },
+    ] as const;
+    await exportLog(ledger.client(), fileOf('incomplete'), missing);
+    const report = await verifyExport(fileOf('incomplete'));
+    assert.deepEqual([report.ok, report.missing], [true, missing]);
+    const { code, out } = secondVerifier(fileOf('incomplete'));
+    assert.equal(code, 0, out);
+    assert.match(out, /^INCOMPLETE: .*"offline-changes","count":7/m);
+    const whole = readFileSync(fileOf('incomplete'), 'utf8');
+    const stripped = whole.replace(/,"missing":\[.*\]/, '');
+    await bothRefuse([
+      whole.replace('"count":7', '"count":1'),
+      whole.replace('{"kind":"no-majority","sinceMs":1000},', ''),
+      whole.replace('"version":3', '"version":1'),
+      stripped,
+      stripped.replace('"version":3', '"version":1'),
+    ]);
+    assert.match(long[0]!, /"version":1,/);
+    assert.deepEqual((await verifyExport(fileOf('long'))).missing, []);
+  });
+
   it('rejects a flipped bit anywhere', async () => {
     const good = Buffer.from(short.join(''));
     const changed: Buffer[] = [];
