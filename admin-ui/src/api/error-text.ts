@@ -7,12 +7,16 @@ import { reasonText } from './reasons.ts';
 /** An error raised by the UI itself. Its message is a translation key, and its cause fills the text's `detail`. */
 export class TextError extends Error {}
 
+/** The general text of these refusals would suggest that nothing has changed. */
+const MAY_BE_SAVED = ['refused.general.outcomeUnknown', 'refused.general.savedNotApplied'];
+
 export function errorText(error: unknown, t: TFunction): string {
   if (error instanceof TextError) return t(error.message, { detail: error.cause ?? '' });
   if (!isApiError(error)) return t('error.unknown');
   const { data } = error;
   if (!data) return t('error.network');
   const detail = reasonText(data.messageCode, error.message, t);
+  if (data.messageCode && MAY_BE_SAVED.includes(data.messageCode.code)) return detail;
   if (data.refusal) return t(`refusal.${data.refusal}`, { detail });
   if (data.invalid) {
     const tooLarge = data.invalid.find(({ messageCode }) => messageCode === 'fileTooLarge');

@@ -13,6 +13,7 @@ import { failureMessage } from './core/errors.ts';
 import { describeInvalid } from './core/invalid-input.ts';
 import { render } from './core/output.ts';
 import { pointInTimeValue, replayTo } from './core/point-in-time.ts';
+import { describeSystemUser } from './core/system-user.ts';
 import { type ParsedArguments, parseArguments } from './parse.ts';
 
 /** Returns the exit code, 0 or 1. Throws `UsageError`. */
@@ -36,7 +37,7 @@ export async function runCommand(name: string, command: Command, argv: readonly 
     const at = pointInTime && formatPointInTime(pointInTime);
     const operator = readCredentials(globals);
     input = readInput();
-    const api = createApi(createAdminClient(layout, operator, at, confirmNewFormat));
+    const api = createApi(createAdminClient(layout, operator, at, confirmNewFormat, describeSystemUser()));
     const { json } = globals;
     const context: CommandContext = {
       layout,

@@ -8,7 +8,6 @@
 import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { request } from 'node:http';
-import { userInfo } from 'node:os';
 import { TRPCClientError } from '@trpc/client';
 import type { AdminRouter } from '#node/admin/server/admin-router.ts';
 import type { InvalidField } from '#node/admin/server/api/invalid-field.ts';
@@ -84,6 +83,12 @@ export function noGatewayError(layout: Layout): CommandFailed {
   );
 }
 
+/** The gateway has received a change, or may have, but has not said what became of it. */
+const outcomeUnknownError = (): CommandFailed =>
+  new CommandFailed(
+    'The connection to the gateway was lost, so it is not known whether the command took effect. When the gateway responds again, check with: sealgate audit',
+  );
+
 export interface AdminClient {
   query<T>(procedure: string, input?: unknown): Promise<T>;
   mutate<T>(procedure: string, input: unknown): Promise<T>;
@@ -98,15 +103,15 @@ export interface OperatorPassword {
 
 /**
  * `at`: the point in time that every call refers to. `confirmNewFormat` is called with a warning before a change that rules
- * out a downgrade, and rejects to prevent it.
+ * out a downgrade, and rejects to prevent it. `user` is the system user to name in the audit log.
  */
 export function createAdminClient(
   layout: Layout,
   operator: OperatorPassword | null = null,
   at: string | null = null,
   confirmNewFormat?: (warning: string) => Promise<void>,
+  user: string | null = null,
 ): AdminClient {
-  const user = findSystemUser(layout);
   const basicCredentials =
     operator && Buffer.from(`${operator.name}:${operator.password}`, 'utf8').toString('base64');
   const code = operator?.code && `${randomUUID()} ${operator.code.replace(/[^\w-]/g, '')}`;
@@ -124,9 +129,12 @@ export function createAdminClient(
         ...(keepsFormat ? { [KEEP_FORMAT_HEADER]: '1' } : {}),
         ...(body === null ? {} : { 'content-type': 'application/json' }),
       };
+      const onError = ({ syscall }: NodeJS.ErrnoException): void =>
+        reject(method === 'POST' && syscall !== 'connect' ? outcomeUnknownError() : noGatewayError(layout));
       const outgoing = request({ socketPath: layout.webSocket, method, path, headers }, (response) => {
         const chunks: Buffer[] = [];
         response.on('data', (chunk: Buffer) => chunks.push(chunk));
+        response.on('error', onError);
         response.on('end', () => {
           try {
             if (response.statusCode === 401 && basicCredentials !== null)
@@ -138,7 +146,7 @@ export function createAdminClient(
           }
         });
       });
-      outgoing.on('error', () => reject(noGatewayError(layout)));
+      outgoing.on('error', onError);
       outgoing.end(body ?? undefined);
     });
   return {
@@ -180,15 +188,4 @@ function unwrapResponse<T>({ result, error }: ApiResponse, input: unknown): T {
   const problems = invalid.map(({ field, message }) => `${field}: ${message}`).join('; ');
   const message = problems || error?.message || 'empty response from the gateway';
   throw new CommandFailed(message, error?.data?.refusal ?? null, invalid);
-}
-
-/** The system account behind a command, for the audit log. Null for the gateway's own user, unless it was reached through `sudo`. */
-function findSystemUser({ root }: Layout): string | null {
-  if (process.env.SUDO_USER) return process.env.SUDO_USER;
-  const uid = process.getuid?.();
-  try {
-    return statSync(root).uid === uid ? null : userInfo().username;
-  } catch {
-    return `uid ${uid}`; // The account has no name, or the data directory does not exist.
-  }
 }

@@ -48,7 +48,7 @@ import { serveHealth } from './health.ts';
 import { NO_ROUTE_SCHEMAS } from './no-route-schemas.ts';
 
 const REQUEST_TIMEOUT_MS = 30_000; // Allows a 10 MB import over a slow link.
-const USER_CHARS_MAX = 64; // For a system user name; Linux allows 32.
+const USER_CHARS_MAX = 80; // For two system user names; Linux allows 32 for each.
 const BATCH_CALLS_MAX = 20; // A page makes about five calls at once.
 const PARAMETER_CHARS_MAX = 4_000; // The procedure names of a batch form one path parameter.
 

@@ -12,6 +12,7 @@ import { createIpcClient, IpcError, type IpcStream } from '#node/platform/ipc/cl
 import type { Call, Request } from '#node/platform/ipc/port.ts';
 import { pause } from '#node/platform/runtime/pause.ts';
 import type { ClusterPort } from './cluster-port.ts';
+import { markOutcomeUnknown } from './execute.ts';
 import { type LedgerPort, SNAPSHOT_BYTES_MAX } from './port.ts';
 import type { LedgerCalls, LedgerStreams, ReceivedChunk, WireEvents } from './wire.ts';
 
@@ -39,7 +40,17 @@ export function createLedgerClient(socketPath: string, waitMs: number = LEDGER_W
   }
 
   return {
-    append: (batch, expect) => call('append', { batch, expect }),
+    async append(batch, expect) {
+      let attempts = 0;
+      try {
+        return await withRetry(() => {
+          attempts += 1;
+          return ipc.call('append', { batch, expect });
+        });
+      } catch (error) {
+        throw attempts > 1 || isDisconnected(error) ? markOutcomeUnknown(error) : error;
+      }
+    },
     redact: (changes, { actor, atMs }) => call('redact', { changes, meta: { actor, atMs } }),
     lastRedaction: () => call('lastRedaction', null),
     purge: () => call('purge', null),

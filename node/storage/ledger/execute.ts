@@ -110,7 +110,8 @@ export async function appendWithRetry(
       await ledger.append(newEvents, expect);
       return;
     } catch (error) {
-      if (errorCode(error) !== 'unresolved' || attempt >= RETRIES_MAX) throw error;
+      if (errorCode(error) === 'unresolved' && attempt < RETRIES_MAX) continue;
+      throw attempt > 0 ? markOutcomeUnknown(error) : error;
     }
   }
 }
@@ -165,6 +166,14 @@ export const isLogReadOnly = (error: unknown): boolean => READ_ONLY_CODES.includ
 /** Like `isLogReadOnly`, but also true if there was no response. */
 export const isLogUnavailable = (error: unknown): boolean =>
   isLogReadOnly(error) || UNRESOLVED_CODES.includes(errorCode(error) ?? '');
+
+/** For the error of a repeated append: its code describes only the last attempt, and an earlier one may have succeeded. */
+export const markOutcomeUnknown = (error: unknown): unknown =>
+  isLogUnavailable(error) ? Object.assign(error as Error, { isOutcomeUnknown: true }) : error;
+
+/** Whether the change that failed with this error may have been recorded nevertheless. */
+export const isOutcomeUnknown = (error: Error): boolean =>
+  errorCode(error) === 'unresolved' || 'isOutcomeUnknown' in error;
 
 /** Like `isLogUnavailable`, but also true if another process, such as `keys`, is not ready. */
 export const isUnavailable = (error: unknown): boolean =>

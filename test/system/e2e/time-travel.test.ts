@@ -7,6 +7,7 @@
 
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
+import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
@@ -15,6 +16,7 @@ import { loadAllCommands } from '#node/admin/cli/topics.ts';
 import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
 import type { Difference } from '#node/admin/features/audit/log/past-service.ts';
+import { cliReason } from '#test/support/node/admin/cli/cli-reason.ts';
 import { expectSuccess, json } from '#test/support/node/admin/cli/cli-run.ts';
 import { PAST_PROCEDURES } from '#test/support/node/admin/server/declared-procedures.ts';
 import { pastPages } from './past-pages.ts';
@@ -121,9 +123,9 @@ describe('a past moment, by API and command line', () => {
     assert.deepEqual(
       rule?.events.map(({ kind, actor, reason }) => [kind, actor, reason]),
       [
-        ['RuleBookPublished', 'cli', 'by PDF'],
-        ['RuleBookPublished', 'cli', 'by webmail'],
-        ['RuleBookPublished', 'cli', 'no more mail'],
+        ['RuleBookPublished', 'cli', cliReason('by PDF')],
+        ['RuleBookPublished', 'cli', cliReason('by webmail')],
+        ['RuleBookPublished', 'cli', cliReason('no more mail')],
       ],
     );
     assert.doesNotMatch(JSON.stringify([found, cliDiff]), /argon2|ciphertext/);
@@ -132,7 +134,7 @@ describe('a past moment, by API and command line', () => {
   it('has the history of a single rule, user, certificate and administrator', async () => {
     assert.match(
       await expectSuccess(run('audit', 'history', 'rule', 'Board')),
-      /added, place 1 +cli +winter\n(.*\n)+.*changed, place 1 +cli +no more mail\n +- .*encrypt\n(.*\n)+ +\+ .*delete/,
+      /added, place 1 +cli +winter .*\n(.*\n)+.*changed, place 1 +cli +no more mail .*\n +- .*encrypt\n(.*\n)+ +\+ .*delete/,
     );
     assert.match(
       await expectSuccess(run('audit', 'history', 'person', 'Dora@example.org')),
@@ -152,7 +154,8 @@ describe('a past moment, by API and command line', () => {
       () => delete process.env.SUDO_USER,
     );
     const [added] = await json<AuditRow[]>(run('audit', '--kind', 'MailDomainAdded', '--json'));
-    assert.deepEqual([added?.actor, added?.reason], ['cli', 'new (system user anna)']);
+    const reason = `new (system user anna, as ${userInfo().username})`;
+    assert.deepEqual([added?.actor, added?.reason], ['cli', reason]);
   });
 });
 

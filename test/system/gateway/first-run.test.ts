@@ -222,7 +222,10 @@ describe('changing the settings of a running gateway', () => {
       await admin.query('settings.state'),
       await admin.query('audit.events', {}),
     ]);
-    assert.match(exposed, /"kind":"SettingsChanged","atMs":\d+,"actor":"cli","reason":"ticket 7"/);
+    assert.match(
+      exposed,
+      /"kind":"SettingsChanged","atMs":\d+,"actor":"cli","reason":"ticket 7 \(system user /,
+    );
     assert.doesNotMatch(exposed, /hunter2/);
   });
 

@@ -13,6 +13,7 @@ import { type OpensslPartner, opensslPartner } from '#test/support/gateway/opens
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
+import { cliReason } from '#test/support/node/admin/cli/cli-reason.ts';
 import { PROGRAM } from '#test/support/program.ts';
 
 const alice = 'alice@example.org';
@@ -147,7 +148,9 @@ describe('a delegate', () => {
       'audit.events',
       {},
     );
-    assert.ok(rows.some(({ kind, reason }) => kind === 'DeputyAppointed' && reason === 'on leave'));
+    assert.ok(
+      rows.some(({ kind, reason }) => kind === 'DeputyAppointed' && reason === cliReason('on leave')),
+    );
     sealgate('people', 'deputy-end', alice, '--reason', 'back');
     await send('back');
     await gateway.arrival(alice, ({ text }) => text.includes('Subject: back'));

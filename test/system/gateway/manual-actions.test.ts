@@ -14,6 +14,7 @@ import { freePort } from '#test/support/free-port.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
+import { cliReason } from '#test/support/node/admin/cli/cli-reason.ts';
 import { cli } from '#test/support/node/admin/cli/cli-run.ts';
 
 const WAIT_MS = 60_000;
@@ -126,7 +127,7 @@ describe('a queued message', () => {
     const reasons = ['wrong price', 'price was right', 'sent by accident'];
     for (const [n, kind] of kinds.entries()) {
       const [event] = await events(kind);
-      assert.equal(event?.reason, reasons[n]);
+      assert.equal(event?.reason, cliReason(reasons[n]!));
       assert.match(event?.actor ?? '', /^cli/);
     }
     assert.equal(gateway.delivered.length, 0);
@@ -161,7 +162,7 @@ describe('a message quarantined by a rule', () => {
     await done('queue', 'drop', spoolId, '--reason', 'not for him');
     await becomes(spoolId, 'deleted');
     assert.match(await done('trace', spoolId), /deleted by the command line: not for him/);
-    assert.equal((await events('HeldMailDropped'))[0]?.reason, 'not for him');
+    assert.equal((await events('HeldMailDropped'))[0]?.reason, cliReason('not for him'));
   });
 
   it('is released past that rule only, so later rules still quarantine or encrypt it', async () => {
@@ -194,7 +195,7 @@ describe('a message quarantined by a rule', () => {
       /released, skipping the rule that quarantined it by .*: boss says yes[\s\S]*lawyer says yes/,
     );
     const [event] = await events('HeldMailReleased');
-    assert.equal(event?.reason, 'lawyer says yes');
+    assert.equal(event?.reason, cliReason('lawyer says yes'));
 
     const secret = 'heldsecret@partner.example';
     await send(secret);

@@ -20,6 +20,7 @@ import { type OpensslPartner, opensslPartner } from '#test/support/gateway/opens
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
+import { cliReason } from '#test/support/node/admin/cli/cli-reason.ts';
 import { cli } from '#test/support/node/admin/cli/cli-run.ts';
 
 const alice = 'alice@example.org';
@@ -309,7 +310,7 @@ describe('managing a quarantined message', () => {
     );
     assert.deepEqual(
       trace?.acts.map(({ act, reason }) => [act, reason]),
-      [['returned', 'not for him']],
+      [['returned', cliReason('not for him')]],
     );
     assert.ok(!gateway.delivered.some(({ recipients }) => recipients.includes('held@partner.example')));
   });
@@ -331,6 +332,6 @@ describe('managing a quarantined message', () => {
     const { rows } = await gateway.admin.query<{ rows: { reason: string }[] }>('audit.events', {
       search: 'HeldMailReturned',
     });
-    assert.equal(rows.filter(({ reason }) => reason === 'all of them').length, 3);
+    assert.equal(rows.filter(({ reason }) => reason === cliReason('all of them')).length, 3);
   });
 });

@@ -19,6 +19,7 @@ import { freePort } from '#test/support/free-port.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
+import { cliReason } from '#test/support/node/admin/cli/cli-reason.ts';
 import { cli } from '#test/support/node/admin/cli/cli-run.ts';
 
 const WAIT_MS = 60_000;
@@ -128,7 +129,7 @@ describe('the queue commands', () => {
     });
     assert.deepEqual(
       rows.map(({ reason }) => reason),
-      ['test mails', 'gone for good', 'they are back', 'they moved'],
+      ['test mails', 'gone for good', 'they are back', 'they moved'].map(cliReason),
     );
   });
 

@@ -71,7 +71,7 @@ describe('webmail accounts', () => {
     assert.equal((await stage.visitor().signIn(ida, lost)).status, 403);
     assert.match(
       await expectSuccess(run('webmail', 'history', ida)),
-      /WebmailPasswordReset +cli +she has lost it\n.*WebmailAccountOpened/s,
+      /WebmailPasswordReset +cli +she has lost it \(system user [^)]+\)\n.*WebmailAccountOpened/s,
     );
   });
 

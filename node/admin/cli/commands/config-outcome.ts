@@ -1,6 +1,6 @@
 /** Waits for a settings change to take effect, and describes the result. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import { CommandFailed, nullIfFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { indent, type Lines } from '../core/output.ts';
 
@@ -27,6 +27,11 @@ export const formatSettingChanges = (changes: Preview['difference']): Lines =>
     formatValueLines('  + ', after),
   ]);
 
+const notBackError = (): CommandFailed =>
+  new CommandFailed(
+    'The change was saved, but the gateway has not come back, so it is not known whether it is in effect. Check its log: journalctl -u sealgate',
+  );
+
 /** A change may restart the process that serves the admin API. Returns the outcome once it is back. */
 export async function awaitRestart(api: Api, outcome: Outcome): Promise<Outcome> {
   if (outcome.kind !== 'restarting') return outcome;
@@ -37,14 +42,19 @@ export async function awaitRestart(api: Api, outcome: Outcome): Promise<Outcome>
     const problem = state.last?.problem ?? '';
     return { ...outcome, kind: problem === '' ? 'in-force' : 'put-back', problem };
   }
-  throw new CommandFailed('The gateway has not come back. Check its log: journalctl -u sealgate');
+  throw notBackError();
 }
 
 /** Waits while the gateways apply a shared change, one after the other. */
 export async function awaitGateways(api: Api): Promise<Comparison> {
   const startMs = performance.now();
   for (; ; await sleep(2 * POLL_MS)) {
-    const comparison = await api.settings.compare.query();
+    // This gateway may be restarting too.
+    const comparison = await api.settings.compare.query().catch(nullIfFailed);
+    if (comparison === null) {
+      if (performance.now() - startMs > RESTART_TIMEOUT_MS) throw notBackError();
+      continue;
+    }
     const { gateways } = comparison;
     const isBusy = gateways.some(({ state }) => ['waiting', 'restarting', 'no-response'].includes(state));
     if (!isBusy || performance.now() - startMs > GATEWAY_TIMEOUT_MS * gateways.length) return comparison;

@@ -82,8 +82,12 @@ export const commands: Commands = {
   'policy draft': command({
     summary: 'Validate a YAML file and save it as the draft',
     args: { file: arg('FILE') },
-    options: { dryRun: flag('Only validate the file; warnings count as errors'), organisation },
-    async run({ api, print }, { file, dryRun, organisation }) {
+    options: {
+      dryRun: flag('Only validate the file; warnings count as errors'),
+      organisation,
+      reason: optionalReason,
+    },
+    async run({ api, print }, { file, dryRun, organisation, reason }) {
       const { text: source, findEncodingLoss } = readConfigText(file);
       const yaml = readYaml(source);
       const loss = findEncodingLoss('value' in yaml ? yaml.value : null);
@@ -97,7 +101,7 @@ export const commands: Commands = {
         return false;
       }
       const { version } = await api.policy.state.query({ organisation });
-      if (book && !dryRun) await api.policy.saveDraft.mutate({ organisation, book, version });
+      if (book && !dryRun) await api.policy.saveDraft.mutate({ organisation, book, version, reason });
       const gaps = book ? coverageGaps(book) : [];
       const check = await checkRuleSet(api, organisation, book);
       print(
@@ -261,8 +265,9 @@ export const commands: Commands = {
         'Do not encrypt a message only because of a photo, a scan or another unreadable file',
       ),
       organisation,
+      reason: optionalReason,
     },
-    async run({ api, print }, { name: template, ruleName, passUnreadable, organisation }) {
+    async run({ api, print }, { name: template, ruleName, passUnreadable, organisation, reason }) {
       const { version, draft, published } = await api.policy.state.query({ organisation });
       const current = (draft ?? published)?.book;
       if (!current) throw new CommandFailed('No rules are published. Start with `policy template`.');
@@ -272,7 +277,7 @@ export const commands: Commands = {
         ruleName,
         ...(passUnreadable && { encryptUnreadable: false }),
       });
-      await api.policy.saveDraft.mutate({ organisation, book, version });
+      await api.policy.saveDraft.mutate({ organisation, book, version, reason });
       const index = book.rules.findIndex(({ name }, i) => name !== current.rules[i]?.name);
       const { name, monitor } = book.rules[index]!;
       print(

@@ -55,8 +55,10 @@ export interface RefusalParams {
   'erasure.tooManyEvents': { category: string; count: number };
   'general.named': { name: string; problem: Cause };
   'general.notWritable': { detail: string };
+  'general.outcomeUnknown': { cause: Cause };
   'general.quoted': { text: string };
   'general.rateLimited': { seconds: number };
+  'general.savedNotApplied': { cause: Cause };
   'general.sequence': { first: Cause; rest: Cause };
   'host.gatewayNotResponding': { gateway: string };
   'host.powerCancelled': { action: string; cause: Cause };

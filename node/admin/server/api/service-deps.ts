@@ -7,7 +7,7 @@ import type { Decider } from '#domain/kernel/decider.ts';
 import type { Setting } from '#domain/kernel/setting.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { execute, isOutcomeUnknown } from '#node/storage/ledger/execute.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SystemQueuePorts } from '#node/storage/queue/queue-writer.ts';
@@ -131,7 +131,9 @@ export async function perform<C, E extends { readonly type: string }, S, R exten
   const timedCommand = { ...command, at: command.at ?? actor.atMs } as C;
   const result = await execute(deps.ledger, decider, stream, timedCommand, actor).catch(throwRefusal);
   if (result.kind === 'refused') throw refusal(result.refusal);
-  await awaitReadModels(deps);
+  await awaitReadModels(deps).catch((error: Error) => {
+    throw new AdminRefusal('unavailable', 'general.savedNotApplied', { cause: toRefusal(error) });
+  });
   return result.state;
 }
 
@@ -154,12 +156,20 @@ export async function awaitReadModels(deps: Pick<ServiceDeps, 'ledger' | 'feed'>
 /** Converts expected errors of the ledger and the `keys` process to refusals. Other errors are returned unchanged. */
 export function toRefusal(error: Error & { code?: string }): Error {
   if (error instanceof AdminRefusal) return error;
+  const known = toKnownRefusal(error);
+  return known instanceof AdminRefusal && isOutcomeUnknown(error)
+    ? new AdminRefusal(known.code, 'general.outcomeUnknown', { cause: known })
+    : known;
+}
+
+function toKnownRefusal(error: Error & { code?: string }): Error {
   switch (error.code) {
     case 'disconnected':
     case 'unavailable':
       return new AdminRefusal('unavailable', 'general.processNotResponding');
     case 'version-conflict':
       return new AdminRefusal('conflict', 'general.changed');
+    case 'unresolved':
     case 'no-quorum':
     case 'log-damaged':
     case 'quota-full':

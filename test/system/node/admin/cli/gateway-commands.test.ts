@@ -26,6 +26,7 @@ import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
+import { cliReason } from '#test/support/node/admin/cli/cli-reason.ts';
 import { type Cli, cli, expectSuccess, json } from '#test/support/node/admin/cli/cli-run.ts';
 
 const WAIT_MS = 60_000;
@@ -377,7 +378,7 @@ describe('policy', () => {
     await expectSuccess(run('policy', 'publish', '--reason', 'a better name'));
     assert.match(
       await expectSuccess(run('policy')),
-      /^# published .* by cli: a better name\n[\s\S]*Everything outgoing/,
+      /^# published .* by cli: a better name \(system user .+\)\n[\s\S]*Everything outgoing/,
     );
   });
 });
@@ -541,7 +542,7 @@ describe('audit', () => {
     assert.equal(first.position, '1');
     assert.deepEqual(first.mailDomains, []);
     const now = await json<State>(run('audit', 'state', '--json'));
-    assert.equal(now.ruleBook.reason, 'a better name');
+    assert.equal(now.ruleBook.reason, cliReason('a better name'));
     assert.deepEqual(
       now.mailDomains.map((d) => d.id),
       ['example.org'],
