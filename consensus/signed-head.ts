@@ -30,7 +30,16 @@ export function signHead(
 ): SignedHead {
   const { position, hash, generation } = head;
   const { clusterId, atMs, signer, statement } = context;
-  const unsigned = { purpose, clusterId, generation, position, hash, atMs, node: signer.node, ...(statement !== undefined && { statement }) };
+  const unsigned = {
+    purpose,
+    clusterId,
+    generation,
+    position,
+    hash,
+    atMs,
+    node: signer.node,
+    ...(statement !== undefined && { statement }),
+  };
   return { ...unsigned, signature: signer.sign(Buffer.from(formatHead(unsigned))) };
 }
 

@@ -195,7 +195,10 @@ function toExportLine(parsed: z.infer<typeof lineSchema>): ExportLine {
   return { kind: 'event', event };
 }
 
-function toSignedHead(purpose: HeadPurpose, { missing = [], ...parsed }: z.infer<typeof endSchema>): SignedHead {
+function toSignedHead(
+  purpose: HeadPurpose,
+  { missing = [], ...parsed }: z.infer<typeof endSchema>,
+): SignedHead {
   const statement = formatStatement(missing);
   return {
     ...parsed,

@@ -7,7 +7,13 @@ import { open, rename, rm } from 'node:fs/promises';
 import { LogError, type Position } from '#consensus/event-log.ts';
 import type { SignedHead } from '#consensus/signed-head.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { formatEventLine, formatHeaderLine, formatHeadLine, formatStatement, type MissingEvents } from './export-format.ts';
+import {
+  formatEventLine,
+  formatHeaderLine,
+  formatHeadLine,
+  formatStatement,
+  type MissingEvents,
+} from './export-format.ts';
 import { readUntil } from './read-until.ts';
 
 const CHECKPOINT_BATCH_SIZE = 100;
@@ -29,7 +35,11 @@ export interface ExportSummary {
   readonly missing: readonly MissingEvents[];
 }
 
-export async function exportLog(ledger: ExportSource, path: string, missing: readonly MissingEvents[] = []): Promise<ExportSummary> {
+export async function exportLog(
+  ledger: ExportSource,
+  path: string,
+  missing: readonly MissingEvents[] = [],
+): Promise<ExportSummary> {
   const partialFile = `${path}.part`;
   const file = await open(partialFile, 'w', 0o600);
   try {
@@ -49,12 +59,18 @@ export async function exportLog(ledger: ExportSource, path: string, missing: rea
 }
 
 /** Yields the export in chunks, and returns the signed head that ends it. */
-export async function* exportChunks(ledger: ExportSource, missing: readonly MissingEvents[] = []): AsyncGenerator<string, SignedHead> {
+export async function* exportChunks(
+  ledger: ExportSource,
+  missing: readonly MissingEvents[] = [],
+): AsyncGenerator<string, SignedHead> {
   const { clusterId } = await ledger.identity();
   const statement = formatStatement(missing);
   const head = await ledger.signExport(statement);
   if (head.statement !== statement)
-    throw new LogError('version-conflict', 'the gateway still runs an earlier version: restart it, then export again');
+    throw new LogError(
+      'version-conflict',
+      'the gateway still runs an earlier version: restart it, then export again',
+    );
   const checkpoints = readCheckpointsUntil(ledger, head.position);
   let checkpoint = await checkpoints.next();
   const signers = Object.entries(await ledger.signers());

@@ -118,7 +118,9 @@ export function createDisclosureRecorder(ports: DisclosurePorts, pseudonymize: A
 
 /** The paths of the records that wait for the log. */
 export const listPendingDisclosures = ({ web }: DisclosurePorts['layout']): string[] =>
-  (existsSync(web) ? readdirSync(web) : []).filter((name) => PENDING_FILE.test(name)).map((name) => join(web, name));
+  (existsSync(web) ? readdirSync(web) : [])
+    .filter((name) => PENDING_FILE.test(name))
+    .map((name) => join(web, name));
 
 /** Appends the pending records if the log is writable. */
 export async function flushPendingDisclosures(

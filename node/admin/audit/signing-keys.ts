@@ -44,7 +44,9 @@ export async function listSigningKeys(
     if (event.type === 'GatewayAdmitted')
       keys.push(toRow(event.node, event.publicKey, keys.length === 0 ? beganMs : event.at));
     else if (event.type === 'GatewayRemoved')
-      keys = keys.map((key) => (key.node === event.node ? { ...key, untilMs: key.untilMs ?? event.at } : key));
+      keys = keys.map((key) =>
+        key.node === event.node ? { ...key, untilMs: key.untilMs ?? event.at } : key,
+      );
   }
   return keys.length > 0 ? keys : [toRow(identity.node, ownKey, beganMs)];
 }

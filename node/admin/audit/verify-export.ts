@@ -13,7 +13,13 @@ import { isRedaction } from '#consensus/redaction.ts';
 import { RedactionCheck, type RedactionProblem } from '#consensus/redaction-check.ts';
 import { type SignedHead, verifySignedHead } from '#consensus/signed-head.ts';
 import { ed25519PublicKey, type KeyRing, verifySignature } from '#consensus/signing.ts';
-import { type ExportHeader, type MissingEvents, parseHeader, parseLine, parseStatement } from './export-format.ts';
+import {
+  type ExportHeader,
+  type MissingEvents,
+  parseHeader,
+  parseLine,
+  parseStatement,
+} from './export-format.ts';
 import { keyFingerprint } from './signing-keys.ts';
 import { type TimeStampOptions, type TimeStampReport, TimeStampVerifier } from './time-stamp-verifier.ts';
 

@@ -19,9 +19,11 @@ import {
   createRollbackRecorder,
 } from '#node/admin/features/system/network/network-service.ts';
 import type { ServerCertificates } from '#node/admin/features/system/server-certificates/server-certificates.ts';
+import { pollFileEdits } from '#node/admin/features/system/settings/file-edits.ts';
 import type { Upgrades } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import { createDirectorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
 import { findErasedPlaceholder, resumeErasures } from '#node/admin/features/users/erasure/erasure-service.ts';
+import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
@@ -40,7 +42,14 @@ export function createAdminJobs(
   const validator = createCertificateValidator(models, validate, nowMs);
   const ca = createCertificateAuthority({ ledger, keys }, toCaSettings(settings));
   const isLeaderFor = (job: string) => () => cluster.isLeader(job);
+  const supervisor = createSupervisorClient(deps.layout);
+  const pseudonymize = (address: string): string | null => findErasedPlaceholder(models, address);
   return [
+    {
+      name: 'record edits of the settings file',
+      ...FREQUENT_JOB,
+      run: () => pollFileEdits(deps, supervisor, pseudonymize),
+    },
     { name: 'record system actions', ...FREQUENT_JOB, run: () => recordPendingActions(deps) },
     {
       name: 'record network rollbacks',
@@ -89,7 +98,7 @@ export function createAdminJobs(
       name: 'record exports',
       intervalMs: 10 * SECOND_MS,
       runAtStart: true,
-      run: () => flushPendingDisclosures(deps, (address) => findErasedPlaceholder(models, address)),
+      run: () => flushPendingDisclosures(deps, pseudonymize),
     },
     {
       name: 'synchronise directories',

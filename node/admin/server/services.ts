@@ -207,7 +207,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     nowMs,
   );
   const trace = createClusterTraces(queryGateways);
-  const applier = createSettingsApplier(deps);
+  const applier = createSettingsApplier(deps, (address) => findErasedPlaceholder(models, address));
   const sharedSettings = createClusterSettings(deps, applier);
   const operators = createOperatorsService(deps);
   const users = usersService(deps);

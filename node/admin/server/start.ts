@@ -21,6 +21,7 @@ import { BackupRunner } from '#node/admin/features/system/backup/backup-runner.t
 import { endpointsHandler } from '#node/admin/features/system/endpoints/known-gateways.ts';
 import { createRetention } from '#node/admin/features/system/retention/retention.ts';
 import { createAddressMonitor } from '#node/admin/features/system/service-address/address-monitor.ts';
+import { detectFileEdits } from '#node/admin/features/system/settings/file-edits.ts';
 import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { createLocalErasure } from '#node/admin/features/users/erasure/local-erasure.ts';
 import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
@@ -64,6 +65,11 @@ export const start: StartProcess = (context) => startAdminServer(context, () => 
 /** `nowMs` is the clock of the services. `uiRoot` replaces the folder of the built admin UI. */
 export async function startAdminServer(context: ProcessContext, nowMs: () => number, uiRoot?: string) {
   const { settings, layout, log } = context;
+  try {
+    detectFileEdits(context); // Before waiting for the event log, because the file may be edited again meanwhile.
+  } catch (error) {
+    log.error({ error: (error as Error).message }, 'cannot check the settings file for edits');
+  }
   await loadExtensions(settings.extensions);
   const shutdown = new ShutdownStack();
   const ledger = shutdown.add(createLedgerClient(layout.ledgerSocket));

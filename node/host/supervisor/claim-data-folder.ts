@@ -47,14 +47,14 @@ function takeSupervisorLock(root: string): boolean {
 
 /** For a single process. Under a supervisor it waits for its predecessor, which may still be finishing a message. */
 export async function claimProcess(
-  { layout, log }: ProcessContext,
+  { settings, layout, log }: ProcessContext,
   name: string,
   supervised: boolean,
 ): Promise<void> {
   const { root } = layout;
   if (!supervised) assertNotRunningCopy(root, name);
   let isLogged = false;
-  while (!takeLock(root, name, supervised)) {
+  while (!takeLock(root, name, supervised, settings.fileVersion)) {
     if (!supervised) throw alreadyRunningError(root, `The process ${name}`, name);
     if (!isLogged)
       log.warn({ pid: readLockHolder(root, name)?.pid }, 'waiting for the previous process to exit');

@@ -27,6 +27,8 @@ export interface LockHolder {
   readonly root: string;
   /** Never changes, even in a copy. */
   readonly folderId: string;
+  /** The `fileVersion` of the settings that it started with. */
+  readonly settingsVersion?: string | undefined;
 }
 
 /** Keeps the databases from being garbage-collected, which would release their locks. */
@@ -35,7 +37,7 @@ const locks: DatabaseSync[] = [];
 const lockFolder = (root: string): string => join(root, 'owners');
 
 /** Holds the lock until this process exits. Returns false if another process has it. */
-export function takeLock(root: string, name: string, supervised: boolean): boolean {
+export function takeLock(root: string, name: string, supervised: boolean, settingsVersion?: string): boolean {
   // Under the permission model the folder already exists and cannot be created
   // (node/platform/config/permission-arguments.ts).
   if (process.permission === undefined) mkdirSync(lockFolder(root), { recursive: true, mode: FOLDER_MODE });
@@ -45,7 +47,14 @@ export function takeLock(root: string, name: string, supervised: boolean): boole
   locks.push(lock);
   const previous = readLockHolder(root, name);
   const folderId = previous?.folderId ?? randomUUID();
-  const holder: LockHolder = { pid: process.pid, sinceMs: Date.now(), supervised, root, folderId };
+  const holder: LockHolder = {
+    pid: process.pid,
+    sinceMs: Date.now(),
+    supervised,
+    root,
+    folderId,
+    settingsVersion,
+  };
   writeRecord(holderRecordPath(root, name), holder);
   if (previous !== null && previous.root !== root) updateOtherCopy(previous.root, name, holder);
   return true;

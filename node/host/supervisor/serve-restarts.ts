@@ -38,7 +38,7 @@ const SETTINGS_READ_BY: Partial<Record<ProcessName, readonly (keyof Settings)[]>
 const CLUSTER_SETTINGS_READERS: readonly ProcessName[] = ['protect', 'web'];
 
 /** These describe the settings, and do not affect any process. */
-const METADATA_KEYS: readonly (keyof Settings)[] = ['ignored', 'warnings', 'shared'];
+const METADATA_KEYS: readonly (keyof Settings)[] = ['ignored', 'warnings', 'shared', 'fileVersion'];
 
 /** Chooses the processes to restart. */
 type Selection = (settings: Settings) => ProcessName[];

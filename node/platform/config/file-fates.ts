@@ -129,6 +129,7 @@ const LAYOUT_FATES: Readonly<Record<LayoutPath, FileFate>> = {
   // An erasure may finish during a backup, so all are applied again after a restore.
   erasureProgress: withoutBackup(machine("The erasures that were applied to this gateway's files")),
   restoreMarker: withoutBackup(UNRECORDED),
+  settingsFileRecord: machine("This machine's `sealgate.yaml` as last recorded in the log"),
 
   portalIncoming: UNACCEPTED,
   portalReady: cache('A reply is confirmed only once it is in the spool'),

@@ -177,6 +177,8 @@ function buildPaths(root: string) {
     flowCounts: path('web', 'flow.json'),
     /** The erasures that have been applied to this gateway's files. */
     erasureProgress: path('web', 'erased.json'),
+    /** `sealgate.yaml` as last recorded, and the edits that wait for the event log. Only `web`. */
+    settingsFileRecord: path('web', 'settings-file.json'),
     webSocket: path('run', 'web.sock'),
     /** Served by `web`: `peer` forwards trace queries from other gateways. */
     traceSocket: path('run', 'trace.sock'),

@@ -23,6 +23,7 @@ import { type IgnoredSetting, type Settings, settingsSchema } from './settings.t
 import { SettingsError } from './settings-error.ts';
 import { listPaths, withAbsolutePaths } from './settings-files.ts';
 import { SETTINGS_FILE } from './settings-path.ts';
+import { DEMO_SETTINGS_TEXT, hashSettingsFile } from './settings-version.ts';
 import { readSharedFile } from './shared-file.ts';
 
 /** In demo mode all outgoing mail goes to the local mailbox, whatever routes the file has. */
@@ -105,7 +106,12 @@ function parseSettings(
       place: `${name}:${line}`,
       problem: `${key}: ${message}`,
     }));
-    return { ...resolveWebmailSection(settings), ignored, warnings };
+    return {
+      ...resolveWebmailSection(settings),
+      ignored,
+      warnings,
+      fileVersion: hashSettingsFile(fileValues),
+    };
   }
   const messages = parsed.error.issues.map((issue) => {
     const unknownKeys = issue.code === 'unrecognized_keys' ? issue.keys.slice(0, 1) : [];
@@ -121,7 +127,7 @@ export function loadSettings(file: string | undefined, dataDir: string | undefin
     if (file) throw new SettingsError(`${file}: no such file`);
     const resolveDataFolder = (data: string): string => resolve(dataDir ?? data);
     const { ignored, warnings, ...settings } = parseSettings(
-      'tryOut: true',
+      DEMO_SETTINGS_TEXT,
       SETTINGS_FILE,
       resolveDataFolder,
     );

@@ -413,6 +413,8 @@ export interface IgnoredSetting {
 export type Settings = z.infer<typeof settingsSchema> & {
   /** The absolute path of the file, or absent if there is none. */
   readonly file?: string;
+  /** A hash of what the file said when it was loaded (settings-version.ts). */
+  readonly fileVersion?: string;
   /** The entries that come from the cluster's shared settings. */
   readonly shared?: readonly string[];
   /** Demo mode runs built-in webmail on loopback, because there is no `webmail` section. */

@@ -82,7 +82,10 @@ async function fetchAllRows(t: TFunction, criteria: Criteria, canSeeMissing: boo
   const missing = canSeeMissing ? await api.logExport.missing.query() : [];
   const warnings = missing.map((item) => describeMissing(t, item));
   return fetchByCursor(
-    async (before) => ({ ...(await api.audit.events.query({ ...criteria, before, limit: RESPONSE_ROWS_MAX })), warnings }),
+    async (before) => ({
+      ...(await api.audit.events.query({ ...criteria, before, limit: RESPONSE_ROWS_MAX })),
+      warnings,
+    }),
     EXPORT_RESPONSES_MAX,
   );
 }
@@ -108,7 +111,16 @@ export function AuditLogPage() {
   const names = Object.entries(t('event', { returnObjects: true }) as Record<string, string>);
   return (
     <>
-      <PageHeader title={t('log.title')} lead={t('log.lead')} actions={<><SigningKeysButton /><LogExportButton /></>} />
+      <PageHeader
+        title={t('log.title')}
+        lead={t('log.lead')}
+        actions={
+          <>
+            <SigningKeysButton />
+            <LogExportButton />
+          </>
+        }
+      />
       <MissingEventsNotice />
       <Surface flush>
         <FilterFields form={form} names={names} />

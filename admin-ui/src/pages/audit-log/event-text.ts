@@ -14,8 +14,8 @@ export function actorName(t: TFunction, actor: string): string {
   if (actor === 'cli' || actor === 'system') return t(`log.by.${actor}`);
   const [, id, creator = ''] = /^token\/(\S+) of (.+)$/.exec(actor) ?? [];
   if (id) return t('log.by.token', { id, maker: actorName(t, creator) });
-  const [, kind = '', name = actor] = /^(operator|node|partner|sender)\/(.+)$/.exec(actor) ?? [];
-  return kind === 'node' || kind === 'partner' || kind === 'sender' ? t(`log.by.${kind}`, { name }) : name;
+  const [, kind = '', name = actor] = /^(operator|node|host|partner|sender)\/(.+)$/.exec(actor) ?? [];
+  return kind === '' || kind === 'operator' ? name : t(`log.by.${kind}`, { name });
 }
 
 export function eventTitle(t: TFunction, { kind, payload }: AuditRow): string {

@@ -44,7 +44,8 @@ function SigningKeysPanel({ onClose }: { onClose(): void }) {
               { label: t('logExport.keys.from'), value: ({ fromMs }) => fromMs, isTime: true },
               {
                 label: t('logExport.keys.until'),
-                value: ({ untilMs }) => (untilMs === null ? t('logExport.keys.inUse') : formatDateTime(untilMs)),
+                value: ({ untilMs }) =>
+                  untilMs === null ? t('logExport.keys.inUse') : formatDateTime(untilMs),
               },
               {
                 label: t('logExport.keys.fingerprint'),

@@ -28,6 +28,7 @@ import { withLedger } from '../core/ledger.ts';
 import { EVENT_COLUMNS, formatTime, indent, type Lines, plural, printable, table } from '../core/output.ts';
 import { ALL_HINT, all, followCursor, printRows } from '../core/paging.ts';
 import { pointInTimeValue } from '../core/point-in-time.ts';
+import { describeSystemUser } from '../core/system-user.ts';
 import { digits, oneOf, orNull, timeOrAge } from '../core/values.ts';
 import { organisation } from './policy-explain.ts';
 
@@ -64,7 +65,8 @@ export const commands: Commands = {
       const { actor, reason, ...columns } = EVENT_COLUMNS;
       const lines = table(rows, { ...columns, subject: formatSubject, actor, reason });
       // A past state has no such list, and an organisation's operator may not see it.
-      const missing = context.asOfMs === undefined ? await context.api.logExport.missing.query().catch(nullIfFailed) : null;
+      const missing =
+        context.asOfMs === undefined ? await context.api.logExport.missing.query().catch(nullIfFailed) : null;
       printRows(context, rows, lines, [
         ...(isTruncated ? [`the newest ${rows.length}; ${ALL_HINT}`] : []),
         ...(missing ?? []).map((item) => `not included: ${describeMissing(item)}`),
@@ -122,7 +124,9 @@ export const commands: Commands = {
     async run(context, { file, reason }) {
       const { exportLog } = await import('#node/admin/audit/export-log.ts');
       await recordExport(context, reason);
-      const result = await withLedger(context, async (ledger) => exportLog(ledger, file, await findMissing(context, ledger)));
+      const result = await withLedger(context, async (ledger) =>
+        exportLog(ledger, file, await findMissing(context, ledger)),
+      );
       context.print(
         result,
         `${result.events} events written to ${file}`,
@@ -134,7 +138,8 @@ export const commands: Commands = {
 
   'audit verify': command({
     summary: 'Verify that an exported log is complete and unchanged',
-    details: 'Needs no gateway. Exits with 1 if verification fails, but not for an unchanged export that says what it lacks.',
+    details:
+      'Needs no gateway. Exits with 1 if verification fails, but not for an unchanged export that says what it lacks.',
     args: { file: arg('FILE') },
     options: {
       stampRoots: option('FILE', 'Root certificates that you trust for time stamps'),
@@ -259,7 +264,8 @@ async function recordExport(context: CommandContext, reason: string): Promise<vo
     return;
   }
   const { recordDisclosure } = await import('#node/admin/audit/record-disclosure.ts');
-  const meta = { requestId: randomUUID(), actor: 'cli', reason: printable(reason), atMs: Date.now() };
+  const fullReason = printable(`${reason} (system user ${describeSystemUser()})`).trim();
+  const meta = { requestId: randomUUID(), actor: 'cli', reason: fullReason, atMs: Date.now() };
   await withLedger(context, async (ledger) => {
     await ledger.identity(); // Without a ledger nothing can be exported, so nothing must be recorded.
     await recordDisclosure(
@@ -270,11 +276,11 @@ async function recordExport(context: CommandContext, reason: string): Promise<vo
   });
 }
 
-async function findMissing({ settings, layout }: CommandContext, ledger: LedgerPort): Promise<MissingEvents[]> {
+async function findMissing({ layout }: CommandContext, ledger: LedgerPort): Promise<MissingEvents[]> {
   const { findMissingEvents } = await import('#node/admin/features/audit/log-export/missing-events.ts');
   const { createClusterClient } = await import('#node/cluster/administration/client.ts');
   const cluster = createClusterClient(layout.ledgerSocket);
-  return findMissingEvents({ settings, layout, ledger, cluster }).finally(() => cluster.close());
+  return findMissingEvents({ layout, ledger, cluster }).finally(() => cluster.close());
 }
 
 function describeMissing(missing: MissingEvents): string {
@@ -294,7 +300,8 @@ function describeMissing(missing: MissingEvents): string {
   }
 }
 
-const formatMissing = (missing: readonly MissingEvents[]): Lines => indent('  - ', missing.map(describeMissing));
+const formatMissing = (missing: readonly MissingEvents[]): Lines =>
+  indent('  - ', missing.map(describeMissing));
 
 const loadVerifier = () => import('#node/admin/audit/verify-export.ts');
 
@@ -340,8 +347,11 @@ function formatVerification({
   if (!firstError)
     return [
       missing.length === 0
- ? `complete and ${unchanged}: ${validSummary}, and none is missing up to ${exported}`
- : [`INCOMPLETE, but ${unchanged}: ${validSummary}. According to its signed statement, ${exported} lacks:`, formatMissing(missing)],
+        ? `complete and ${unchanged}: ${validSummary}, and none is missing up to ${exported}`
+        : [
+            `INCOMPLETE, but ${unchanged}: ${validSummary}. According to its signed statement, ${exported} lacks:`,
+            formatMissing(missing),
+          ],
       redacted.events > 0 &&
         `${plural(redacted.events, 'event')} redacted, most recently ${formatTime(redacted.lastAtMs)}; the content of a redacted event is proved only as of its erasure`,
       `log ${clusterId}`,

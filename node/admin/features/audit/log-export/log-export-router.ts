@@ -16,12 +16,18 @@ export const logExportRouter = router({
     .mutation(({ ctx }) => ctx.services.logExport.begin()),
 
   /** What this gateway's event log, and therefore an export of it, lacks at the moment. Empty if it is complete. */
-  missing: queryProcedure({ access: 'log', scope: 'gateway', supportsPastView: false, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.services.logExport.findMissing(),
-  ),
+  missing: queryProcedure({
+    access: 'log',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.logExport.findMissing()),
 
   /** The keys with which current and former gateways have signed the event log. */
-  signingKeys: queryProcedure({ access: 'log', scope: 'gateway', supportsPastView: false, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.services.logExport.listSigningKeys(),
-  ),
+  signingKeys: queryProcedure({
+    access: 'log',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.logExport.listSigningKeys()),
 });

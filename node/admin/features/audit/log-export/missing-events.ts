@@ -5,22 +5,23 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Head } from '#consensus/event-log.ts';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
+import type { MissingEvents } from '#node/admin/audit/export-format.ts';
+import { listPendingDisclosures } from '#node/admin/audit/record-disclosure.ts';
 import { countStoredEntries } from '#node/admin/features/access/operators/local-store.ts';
 import { readPendingActions } from '#node/admin/features/system/host/action-record.ts';
+import { readFileEdits } from '#node/admin/features/system/settings/file-edits-state.ts';
 import { readPipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type ClusterPort, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { GatewaysProjection } from '#projections/gateways.ts';
-import type { MissingEvents } from '#node/admin/audit/export-format.ts';
-import { listPendingDisclosures } from '#node/admin/audit/record-disclosure.ts';
 
 const MAJORITY_TIMEOUT_MS = 3000; // A user is waiting, and a majority responds in milliseconds.
 const CATCH_UP_TIMEOUT_MS = 2000;
 const POLL_MS = 50;
 
-export interface MissingEventsDeps extends Pick<ProcessContext, 'settings' | 'layout'> {
+export interface MissingEventsDeps extends Pick<ProcessContext, 'layout'> {
   readonly ledger: Pick<LedgerPort, 'status' | 'head' | 'read' | 'readStream' | 'offline'>;
   readonly cluster: Pick<ClusterPort, 'view'>;
 }
@@ -41,7 +42,9 @@ export async function findMissingEvents(deps: MissingEventsDeps): Promise<Missin
     ...absent.map(({ node }) => ({ kind: 'absent-gateway', node }) as const),
     ...(changes > 0 ? [{ kind: 'offline-changes', count: changes } as const] : []),
     ...(pending > 0 ? [{ kind: 'pending-records', count: pending } as const] : []),
-    ...gateways.divergences.map(({ node, events }) => ({ kind: 'diverged-events', node, count: events }) as const),
+    ...gateways.divergences.map(
+      ({ node, events }) => ({ kind: 'diverged-events', node, count: events }) as const,
+    ),
   ];
 }
 
@@ -49,6 +52,7 @@ export async function findMissingEvents(deps: MissingEventsDeps): Promise<Missin
 const countPendingRecords = ({ layout }: MissingEventsDeps): number =>
   listPendingDisclosures(layout).length +
   readPendingActions({ layout }).length +
+  (readFileEdits(layout)?.pending.length ?? 0) +
   countStoredEntries(layout, 'sessions') +
   readPipelineState(layout).facts;
 
@@ -76,10 +80,9 @@ async function countEventsBehind({ ledger }: MissingEventsDeps, { position }: He
 }
 
 /** Falls back to the time of the newest event, which a majority has confirmed. */
-async function findLastContactMs({ ledger, settings }: MissingEventsDeps): Promise<number> {
-  const { untilMs } = await ledger.offline.status();
-  const limitMs = settings.cluster.offlineLimitMs;
-  if (untilMs !== null && limitMs !== 'off') return Math.max(0, untilMs - limitMs);
+async function findLastContactMs({ ledger }: MissingEventsDeps): Promise<number> {
+  const { upToDateAtMs } = await ledger.offline.status();
+  if (upToDateAtMs) return upToDateAtMs;
   const [newest] = await ledger.read((await ledger.head()).position, 1);
   return newest?.atMs ?? 0;
 }

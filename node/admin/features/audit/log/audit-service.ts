@@ -32,10 +32,14 @@ function abbreviateValue(key: string, value: unknown): unknown {
   return `${value.slice(0, VALUE_CHARS_MAX / 2)}… (${value.length} characters)`;
 }
 
-function formatPayload(payload: Uint8Array): string {
+/** Their long values are text, such as a list of routes. */
+const UNABBREVIATED_KINDS = ['SettingsChanged', 'SharedSettingsChanged'];
+
+function formatPayload({ kind, payload }: StoredEvent): string {
+  const reviver = UNABBREVIATED_KINDS.includes(kind) ? undefined : abbreviateValue;
   const text = Buffer.from(payload).toString('utf8');
   try {
-    return JSON.stringify(JSON.parse(text, abbreviateValue), null, 2).slice(0, PAYLOAD_CHARS_MAX);
+    return JSON.stringify(JSON.parse(text, reviver), null, 2).slice(0, PAYLOAD_CHARS_MAX);
   } catch {
     return String(abbreviateValue('', text)); // Possibly written by a newer version; show it anyway.
   }
@@ -54,7 +58,7 @@ function toAuditRow(event: StoredEvent, name: string): AuditRow {
     node: event.node,
     hash: Buffer.from(event.hash).toString('hex'),
     redactedBy: event.redacted?.toString() ?? null,
-    payload: formatPayload(event.payload),
+    payload: formatPayload(event),
   };
 }
 

@@ -28,7 +28,8 @@ interface PendingAction {
   readonly by: Actor;
 }
 
-const pendingActionsPath = ({ layout }: Pick<RecordDeps, 'layout'>): string => join(layout.web, 'machine-acts.json');
+const pendingActionsPath = ({ layout }: Pick<RecordDeps, 'layout'>): string =>
+  join(layout.web, 'machine-acts.json');
 
 /** Oldest first. */
 export const readPendingActions = (deps: Pick<RecordDeps, 'layout'>): PendingAction[] =>

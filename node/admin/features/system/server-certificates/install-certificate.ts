@@ -7,9 +7,10 @@
 import { existsSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
+import { withOwnEdit } from '#node/admin/features/system/settings/file-edits.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
-import { draftSettings, loadSettingsText, writeSettings } from '#node/platform/config/edit-settings.ts';
+import { createSupervisorClient, type RestartResponse } from '#node/host/supervisor/supervisor-client.ts';
+import { draftSettings, writeSettings } from '#node/platform/config/edit-settings.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
@@ -36,11 +37,13 @@ async function changeSettings(
   record: () => Promise<void>,
 ): Promise<InstallResult> {
   const changes = Object.entries(entries).map(([key, value]) => ({ path: [server, key], value }));
-  let rollback: { path: string; text: string };
+  let result: RestartResponse;
   try {
     const draft = draftSettings(settings, changes);
-    rollback = { path: draft.file, text: loadSettingsText(settings) };
-    writeSettings(draft);
+    result = await withOwnEdit({ settings, layout }, draft, () => {
+      writeSettings(draft);
+      return createSupervisorClient(layout).reload({ path: draft.file, text: draft.before });
+    });
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;
     const lines = changes.map(({ path, value }) =>
@@ -51,7 +54,6 @@ async function changeSettings(
       settings: lines,
     });
   }
-  const result = await createSupervisorClient(layout).reload(rollback);
   if (result.kind === 'done' && result.undone)
     throw new AdminRefusal('not-allowed', 'serverCertificates.restored', {
       detail: result.failed[0]?.problem ?? '',

@@ -10,8 +10,10 @@ import {
   type SharedSettings,
   sharedSettingsDecider,
 } from '#domain/admin/setup/shared-settings.ts';
+import type { AddressReplacer } from '#domain/users/erasure/mentions.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
+import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { createSupervisorClient, type RestartReport } from '#node/host/supervisor/supervisor-client.ts';
 import {
   canWriteSettings,
@@ -22,6 +24,7 @@ import {
 } from '#node/platform/config/edit-settings.ts';
 import { readSharedFile } from '#node/platform/config/shared-file.ts';
 import { execute, loadState, metaForStep } from '#node/storage/ledger/execute.ts';
+import { detectEditsBeforeReload, recordFileEdits, withOwnEdit } from './file-edits.ts';
 import { withSettingsErrors } from './guarded-draft.ts';
 import type { ChangePlan } from './plan-change.ts';
 import { diffDraft, listSettingsEntries, withoutPasswords } from './settings-entries.ts';
@@ -53,7 +56,7 @@ export function recordSharedSettings(
   return perform(deps, sharedSettingsDecider, SHARED_SETTINGS_STREAM, command, actor);
 }
 
-export function createSettingsApplier(deps: ServiceDeps): SettingsApplier {
+export function createSettingsApplier(deps: ServiceDeps, pseudonymize: AddressReplacer): SettingsApplier {
   const { settings, layout, ledger, log } = deps;
   const supervisor = createSupervisorClient(layout);
   const stream = settingsStream(settings.node);
@@ -94,7 +97,18 @@ export function createSettingsApplier(deps: ServiceDeps): SettingsApplier {
       });
   watchRestart();
 
-  async function writeFile(draft: SettingsDraft): Promise<SettingsOutcome> {
+  const writeFile = (draft: SettingsDraft): Promise<SettingsOutcome> =>
+    withOwnEdit(deps, draft, () => writeAndReload(draft));
+
+  /** The edits that the change applies as well come first in the audit log. */
+  async function recordEarlierEdits(): Promise<void> {
+    checkLogFormatFor(deps, 'SettingsChanged');
+    if (!(await ledger.status()).writable) return;
+    detectEditsBeforeReload(deps);
+    await recordFileEdits(deps, pseudonymize);
+  }
+
+  async function writeAndReload(draft: SettingsDraft): Promise<SettingsOutcome> {
     withSettingsErrors(() => writeSettings(draft));
     const result = await supervisor.reload({ path: draft.file, text: draft.before });
     if (result.kind === 'unsupervised') return { kind: 'written', problem: result.problem };
@@ -109,6 +123,7 @@ export function createSettingsApplier(deps: ServiceDeps): SettingsApplier {
   async function changeFile(draft: SettingsDraft, actor: Actor): Promise<SettingsOutcome> {
     const entries = diffDraft(draft);
     if (entries.length === 0) return { kind: 'unchanged', problem: '' };
+    await recordEarlierEdits().catch(throwRefusal);
     await perform(deps, settingsDecider, stream, { type: 'ChangeSettings', entries }, actor);
     const outcome = await writeFile(draft).catch(async (error: Error) => {
       await recordRollback(error.message);

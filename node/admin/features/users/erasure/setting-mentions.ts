@@ -11,7 +11,7 @@ import { readConfigText } from '#node/platform/config/read-config-text.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { ReadModels } from '#projections/read-models.ts';
 
-/** A change by hand leaves no event, and is not in the running settings until a restart. */
+/** An edit is neither in the event log nor in the running settings until a restart. */
 export function settingsFileMentions(settings: Settings, subject: DataSubject): boolean {
   const isMention = (text: string): boolean => subject.redactUnambiguousMentions(text) !== text;
   if (settings.file === undefined) return false;

@@ -1,0 +1,144 @@
+/**
+ * What an auditor gets from a real pair: edits of the settings file, exports that say what they lack, and the keys of former
+ * gateways.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, it } from 'node:test';
+import { parseDocument } from 'yaml';
+import type { GatewaySigningKey } from '#node/admin/audit/signing-keys.ts';
+import { type AuditReport, verifyExport } from '#node/admin/audit/verify-export.ts';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
+import { readFileEdits } from '#node/admin/features/system/settings/file-edits-state.ts';
+import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
+import { cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { cliReason } from '#test/support/node/admin/cli/cli-reason.ts';
+
+const WITHIN_MS = 120_000;
+
+let cluster: ScratchCluster;
+let voter: Gateway;
+let standby: Gateway;
+
+before(async () => {
+  cluster = await ScratchCluster.start();
+  voter = cluster.first;
+});
+after(() => cluster?.remove());
+
+const run = async (gateway: Gateway, ...words: string[]): Promise<string> =>
+  (await succeeds(cli(gateway.settingsFile, ...words))).out;
+
+const listChanges = async (): Promise<AuditRow[]> =>
+  (await voter.admin.query<{ rows: AuditRow[] }>('audit.events', { kind: 'SettingsChanged' })).rows;
+
+const awaitChanges = (count: number): Promise<unknown> =>
+  until(
+    async () => (await listChanges().catch(() => [])).length >= count,
+    WITHIN_MS,
+    () => `fewer than ${count} changes`,
+  );
+
+/** `send` rereads the file when the supervisor starts it again. */
+function addRouteAndCrashSend({ settingsFile, layout }: Gateway, domain: string): void {
+  const document = parseDocument(readFileSync(settingsFile, 'utf8'));
+  document.addIn(['send', 'routes'], { domain, host: '127.0.0.1', port: 21_409, tls: 'none' });
+  writeFileSync(settingsFile, document.toString());
+  process.kill(readLockHolder(layout.root, 'send')!.pid, 'SIGKILL');
+}
+
+it('records an edit that one process loads, and a change by command only once', async () => {
+  await until(
+    async () => readFileEdits(voter.layout) !== null,
+    WITHIN_MS,
+    () => 'the file was not read',
+  );
+  addRouteAndCrashSend(voter, 'moved.example');
+  await awaitChanges(1);
+  await run(voter, 'config', 'set', 'cluster.offlineLimitMs', '1h', '--reason', 'ticket 7');
+  await until(
+    async () => readFileEdits(voter.layout)?.ownEdit === null,
+    WITHIN_MS,
+    () => 'not settled',
+  );
+  assert.deepEqual(readFileEdits(voter.layout)?.pending, []);
+  const changes = await listChanges();
+  assert.deepEqual(
+    changes.map(({ actor, reason }) => [actor, reason]),
+    [
+      ['cli', cliReason('ticket 7')],
+      ['host/gw-1', 'edited, and first loaded by send: send.routes'],
+    ],
+  );
+  assert.match(changes[1]!.payload, /moved\.example/);
+});
+
+it('says what an export lacks without a majority, and records an edit of that time later', async () => {
+  await cluster.init();
+  standby = await cluster.join('standby', voter);
+  await cluster.whole(standby);
+  const stoppedAtMs = Date.now();
+  await voter.stop();
+  await cluster.settled(standby, ({ writable }) => !writable);
+  addRouteAndCrashSend(standby, 'offline.example');
+  await until(
+    async () => readFileEdits(standby.layout)?.pending.length === 1,
+    WITHIN_MS,
+    () => 'no edit waits',
+  );
+  const file = join(cluster.folder, 'offline.jsonl');
+  assert.match(await run(standby, 'audit', 'export', file), /INCOMPLETE/);
+  const verdict = await run(standby, 'audit', 'verify', file);
+  assert.match(
+    verdict,
+    /^INCOMPLETE, but unchanged[\s\S]*without a majority[\s\S]*2 actions waiting to be recorded/,
+  );
+  const { path } = await standby.admin.mutate<{ path: string }>('logExport.begin', {});
+  writeFileSync(file, await (await fetch(new URL(path, standby.webUrl))).text());
+  const {
+    ok,
+    missing: [first],
+  } = await verifyExport(file);
+  assert.ok(
+    ok && first?.kind === 'no-majority' && first.sinceMs > stoppedAtMs - 600_000,
+    JSON.stringify(first),
+  );
+
+  const restartedAtMs = Date.now();
+  await voter.start();
+  await awaitChanges(3);
+  const [late, ...earlier] = await listChanges();
+  assert.deepEqual([late?.actor, earlier.length], ['host/gw-2', 2]);
+  assert.ok(late!.atMs < restartedAtMs && late!.payload.includes('offline.example'));
+});
+
+it('names a gateway that is down, and still shows its key after its removal', async () => {
+  const { node } = JSON.parse(await run(standby, 'audit', 'key', '--json')) as GatewaySigningKey;
+  await standby.stop();
+  const isNamed = async () => JSON.stringify(await voter.admin.query('logExport.missing')).includes(node);
+  await until(isNamed, WITHIN_MS, () => 'the standby is not named');
+  await run(voter, 'cluster', 'remove', 'gw-2', '--without-drain', '--reason', 'lost');
+  const file = join(cluster.folder, 'later.jsonl');
+  await cluster.alone(voter);
+  await run(voter, 'audit', 'export', file);
+  const report: AuditReport = await verifyExport(file);
+  const { keys } = JSON.parse(await run(voter, 'audit', 'key', '--json')) as { keys: GatewaySigningKey[] };
+  assert.deepEqual(
+    keys.map(({ node, fingerprint }) => ({ node, fingerprint })),
+    report.keys,
+  );
+  assert.deepEqual(
+    keys.map(({ isOwn, untilMs }) => [isOwn, untilMs !== null]),
+    [
+      [true, false],
+      [false, true],
+    ],
+  );
+  assert.ok(report.missing.every(({ kind }) => kind !== 'absent-gateway'));
+  assert.deepEqual(await voter.admin.query('logExport.signingKeys'), keys);
+});
