@@ -25,6 +25,7 @@ import { GatewaysProjection } from './gateways.ts';
 import { GoLiveProjection } from './go-live.ts';
 import { KeyAssignmentsProjection } from './key-assignments.ts';
 import { NoticesProjection } from './notices.ts';
+import { OfflineMergesProjection } from './offline-merges.ts';
 import { CustomRolesProjection, OperatorsProjection, RoleSplitProjection } from './operators.ts';
 import { OrganisationsProjection } from './organisations.ts';
 import { OwnKeysProjection } from './own-keys.ts';
@@ -52,7 +53,7 @@ import { UsersProjection } from './users.ts';
 import { WebmailProjection } from './webmail.ts';
 
 /** The snapshot format. Increment it whenever a projection's rows, or a domain state that they hold, change shape. */
-export const READ_MODELS_FORMAT = 48;
+export const READ_MODELS_FORMAT = 49;
 
 interface SavedModels {
   readonly position: bigint;
@@ -119,6 +120,7 @@ export class ReadModels implements Projection<SavedModels> {
   readonly webmail = this.#add(new WebmailProjection());
   readonly uploadedKeys = this.#add(new UploadedKeysProjection(this.webmail));
   readonly alertChannels = this.#add(new AlertChannelsProjection());
+  readonly offlineMerges = this.#add(new OfflineMergesProjection());
   readonly upgrade = this.#add(new UpgradeProjection());
   readonly goLive = this.#add(new GoLiveProjection());
   /** The last position that was applied; 0 before the first event. */

@@ -10,9 +10,29 @@ export const OFFLINE_LOG_FORMAT = 4;
 
 export const offlineStream = (gateway: string): string => `offline/${gateway}`;
 
+const OFFLINE_REASON = 'made offline on';
+
 /** The reason of an event that was made offline. */
 export const formatOfflineReason = (gateway: string, reason: string): string =>
-  `made offline on ${gateway}${reason === '' ? '' : `: ${reason}`}`;
+  `${OFFLINE_REASON} ${gateway}${reason === '' ? '' : `: ${reason}`}`;
+
+export const wasMadeOffline = ({ reason }: { readonly reason: string }): boolean =>
+  reason.startsWith(`${OFFLINE_REASON} `);
+
+/** An operator's offline action that contradicts what the rest of the cluster recorded meanwhile. */
+export interface OfflineConflict {
+  /**
+   * - `erased`: it concerns an address that was erased.
+   * - `operator`: its operator was disabled or given other roles.
+   * - `approval`: it would have needed an approval.
+   * - `message`: one side released the message, and the other deleted or bounced it.
+   * - `password`: a password was shown or resent, and the pair's password was replaced or voided.
+   * - `lockout`: an unlock has cleared failed sign-ins that came after it.
+   */
+  readonly kind: 'erased' | 'operator' | 'approval' | 'message' | 'password' | 'lockout';
+  /** The log position of the action, in decimal. */
+  readonly position: string;
+}
 
 export type OfflineChangesMerged = Timed<{
   type: 'OfflineChangesMerged';
@@ -20,6 +40,8 @@ export type OfflineChangesMerged = Timed<{
   /** The last log position that the gateway had seen, in decimal. Its offline changes refer to this position. */
   base: string;
   changes: number;
+  /** Absent if there were none. Release 0.3.0 ignores it. */
+  conflicts?: readonly OfflineConflict[];
 }>;
 
 export const offlineMergeDecider: Decider<OfflineChangesMerged, OfflineChangesMerged, null> = {

@@ -40,6 +40,14 @@ export type MessageAction =
   | ({ readonly type: 'HeldMailPreviewed' } & ActionTarget)
   | ({ readonly type: 'HeldMailDropped' } & ActionTarget);
 
+/** The actions after which a message must not be delivered. */
+export const REMOVAL_KINDS: readonly string[] = [
+  'QueuedMailDeleted',
+  'QueuedMailReturned',
+  'HeldMailDropped',
+  'HeldMailReturned',
+] satisfies MessageAction['type'][];
+
 /** An action on all queued messages for recipients in a domain. */
 export type DomainQueueActed = Timed<{
   type: 'DomainQueueActed';

@@ -17,6 +17,8 @@ export function errorText(error: unknown, t: TFunction): string {
   if (!data) return t('error.network');
   const detail = reasonText(data.messageCode, error.message, t);
   if (data.messageCode && MAY_BE_SAVED.includes(data.messageCode.code)) return detail;
+  // These name the cause and the remedy, which the general text of their refusal would hide.
+  if (data.messageCode?.code.startsWith('refused.offline.')) return detail;
   if (data.refusal) return t(`refusal.${data.refusal}`, { detail });
   if (data.invalid) {
     const tooLarge = data.invalid.find(({ messageCode }) => messageCode === 'fileTooLarge');

@@ -71,7 +71,12 @@ export const pdfAccessDecider: Decider<PdfAccessCommand, PdfAccessEvent, PdfAcce
           lastLogin: Math.max(access.lastLogin ?? 0, event.at),
         };
       case 'PdfAccountUnlocked':
-        return { ...access, failures: 0, lockedUntil: 0, unlockedAt: event.at };
+        return {
+          ...access,
+          failures: 0,
+          lockedUntil: 0,
+          unlockedAt: Math.max(access.unlockedAt ?? 0, event.at),
+        };
     }
   },
 };

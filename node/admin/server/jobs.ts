@@ -131,6 +131,7 @@ export function createAdminJobs(
       intervalMs: 10 * SECOND_MS,
       run: () => refreshEndpoints(deps),
     },
+    deps.offlineConflicts.job,
     createBuiltInWebmailJob(deps),
     createHsmHandlesJob(deps),
     createProviderChecksJob(deps, createOperatorsService(deps), isLeaderFor('provider-checks')),

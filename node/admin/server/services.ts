@@ -43,6 +43,7 @@ import {
 } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { withReleaseApproval } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import { holdMessagesForKey } from '#node/admin/features/mail/queue/key-holds.ts';
+import type { OfflineConflicts } from '#node/admin/features/mail/queue/offline-conflicts.ts';
 import { createPreviewService } from '#node/admin/features/mail/queue/preview-service.ts';
 import {
   createDigestService,
@@ -124,8 +125,8 @@ import { externalUsersService } from '#node/admin/features/users/users/external-
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import type { AlertSources } from '#node/admin/server/api/alert-source.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
+import type { HelpDeskDeps } from '#node/admin/server/api/offline-actions.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
 import type { createClusterClient } from '#node/cluster/administration/client.ts';
@@ -150,7 +151,7 @@ declare module './api/context.ts' {
 type FeatureServices = ReturnType<typeof createFeatureServices>['services'];
 
 /** One set of read models, one clock, and the clients that the process keeps open. */
-export interface ServerDeps extends ServiceDeps {
+export interface ServerDeps extends HelpDeskDeps {
   readonly addressMonitor: AddressMonitor;
   readonly alertMonitor: AlertMonitor;
   readonly archive: ArchiveClient;
@@ -170,6 +171,7 @@ export interface ServerDeps extends ServiceDeps {
   readonly readScheduler: ReturnType<typeof createReadScheduler>;
   readonly eraseLocally: EraseLocally;
   readonly retention: Retention;
+  readonly offlineConflicts: OfflineConflicts;
 }
 
 /** Builds the services for the present. `services.past` builds those of past moments on demand. */
@@ -230,6 +232,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     channels: channelAlerts(deps),
     backup: backupAlerts(deps),
     retention: () => deps.retention.alerts(),
+    offlineConflicts: () => deps.offlineConflicts.alerts(),
     routes: routeAlerts(deps),
     configuration: configurationAlerts(deps),
     conversations: conversationAlerts(models),

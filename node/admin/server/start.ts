@@ -11,6 +11,7 @@ import { openLocalTraces } from '#node/admin/features/mail/messages/local-traces
 import { createGatewayQuerier, serveTraces } from '#node/admin/features/mail/messages/query-gateways.ts';
 import { createClusterQueue, queueHandlers } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import { createLocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
+import { watchOfflineConflicts } from '#node/admin/features/mail/queue/offline-conflicts.ts';
 import { alertEmailHandler } from '#node/admin/features/monitoring/alerts/alert-emails.ts';
 import { isAlertLeader } from '#node/admin/features/monitoring/alerts/alert-leader.ts';
 import { createAlertMonitor, createAlertsJob } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
@@ -150,6 +151,8 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     localReports,
     queue,
     archive: quarantine,
+    protect: quarantine,
+    offlineConflicts: watchOfflineConflicts({ ...deps, queue: localQueue, traces }),
     eraseLocally: createLocalErasure({ ...removalDeps, reader }),
     retention: createRetention({ ...removalDeps, tally: reportCounters, clock: watchClock(layout, log) }),
   };

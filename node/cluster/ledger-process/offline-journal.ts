@@ -168,6 +168,19 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
       const missing = pending.filter(({ id }) => !recorded.some((event) => event.id === id));
       return [...recorded, ...missing.map((event, i) => asStoredEvent(event, 0n, recorded.length + i + 1))];
     },
+    async readUnmerged(prefixes) {
+      const { localHead } = log.status();
+      const unmerged: NewEvent[] = [];
+      for (const { base, streams } of allJournals()) {
+        for (const [stream, events] of [...streams]) {
+          if (!prefixes.some((prefix) => stream.startsWith(prefix))) continue;
+          const recorded = base === localHead ? [] : await log.readStream(stream);
+          const recordedIds = new Set(recorded.map(({ id }) => id));
+          for (const event of events) if (!recordedIds.has(event.id)) unmerged.push(event);
+        }
+      }
+      return unmerged;
+    },
     clear: (entries) =>
       lock.run(async () => {
         if (entries !== journal.changes.size + journal.dataKeys.size) return false;

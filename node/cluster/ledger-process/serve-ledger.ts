@@ -186,6 +186,7 @@ function offlineCalls(offline: OfflinePort): HandlerGroup<'offline'> {
     'offline.addDataKey': (key) => offline.addDataKey(key),
     'offline.dataKey': ({ subject }) => offline.dataKey(subject),
     'offline.readStream': ({ stream }) => offline.readStream(stream),
+    'offline.readUnmerged': ({ prefixes }) => offline.readUnmerged(prefixes),
     'offline.clear': ({ entries }) => offline.clear(entries),
     'offline.archive': () => offline.archive(),
     'offline.readArchived': () => offline.readArchived(),

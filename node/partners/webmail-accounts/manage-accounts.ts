@@ -151,7 +151,13 @@ export async function loadAccountHistory(
     for (const { position, version, kind, atMs, actor, reason } of await ports.ledger.readStream(stream))
       rows.push({ position, suffix, version, kind, atMs, actor, reason });
   }
-  return rows.sort((a, b) => Number(a.position - b.position)).map(({ position: _, ...row }) => row);
+  // Events that are only in the offline journal have no position yet.
+  const recorded = rows
+    .filter(({ position }) => position > 0n)
+    .sort((a, b) => Number(a.position - b.position));
+  return [...recorded, ...rows.filter(({ position }) => position === 0n)].map(
+    ({ position: _, ...row }) => row,
+  );
 }
 
 async function applyToAccounts(

@@ -103,6 +103,7 @@ export function createLedgerClient(socketPath: string, waitMs: number = LEDGER_W
       addDataKey: (key) => call('offline.addDataKey', key),
       dataKey: (subject) => call('offline.dataKey', { subject }),
       readStream: (name) => call('offline.readStream', { stream: name }),
+      readUnmerged: (prefixes) => call('offline.readUnmerged', { prefixes }),
       clear: (entries) => call('offline.clear', { entries }),
       archive: () => call('offline.archive', null),
       readArchived: () => call('offline.readArchived', null),

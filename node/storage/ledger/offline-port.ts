@@ -58,6 +58,8 @@ export interface OfflinePort {
   dataKey(subject: string): Promise<Uint8Array | null>;
   /** A stream's events in the log, followed by those that are only in the journal. */
   readStream(stream: string): Promise<readonly StoredEvent[]>;
+  /** The events that are only in the journal, stream by stream, of the streams whose names start with one of the prefixes. */
+  readUnmerged(prefixes: readonly string[]): Promise<readonly NewEvent[]>;
   /** Empties the journal. Returns false, without doing so, unless it has exactly this many changes and data keys. */
   clear(entries: number): Promise<boolean>;
   /** Sets the current journal aside for a later merge, and starts an empty one with its own base. */

@@ -44,6 +44,7 @@ export interface LedgerCalls {
   'offline.addDataKey'(key: OfflineDataKey): OfflineDataKey;
   'offline.dataKey'(request: { subject: string }): Uint8Array | null;
   'offline.readStream'(request: { stream: string }): readonly StoredEvent[];
+  'offline.readUnmerged'(request: { prefixes: readonly string[] }): readonly NewEvent[];
   'offline.clear'(request: { entries: number }): boolean;
   'offline.archive'(): void;
   'offline.readArchived'(): readonly OfflineJournal[];

@@ -91,6 +91,8 @@ const KINDS: Readonly<Record<AlertCode, AlertKind>> = {
   'out-of-date': echo(gatewayAlert('/cluster')),
   'offline-limit': gatewayAlert('/cluster'),
   'offline-changes': gatewayAlert('/cluster'),
+  'offline-conflict': urgent(clusterAlert('/log', 'audit list --search "made offline on {{gateway}}"')),
+  'removed-but-delivered': urgent(gatewayAlert('/mails', 'trace ID')),
   'member-disk-full': echo(gatewayAlert('/cluster')),
   'member-drained': echo(
     gatewayAlert('/cluster', 'cluster drain {{name}} --cancel --reason "back in service"'),

@@ -102,6 +102,7 @@ export interface RefusalParams {
   };
   'operators.breakGlassNameTaken': { operator: string };
   'operators.identityLinked': { operator: string };
+  'offline.unknownHere': { gateways: readonly string[] };
   'operators.noRole': { role: string };
   'operators.unknownRole': { role: string; roles: readonly string[] };
   'organisations.addressOutside': { address: string };

@@ -3,6 +3,7 @@
  * log before they are confirmed, so a gateway that adopts a copy knows them even if the owner failed before notifying
  * the holder.
  */
+import { wasMadeOffline } from '#domain/cluster/offline-changes.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type MessageAction, messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -31,15 +32,22 @@ const RELEVANT_EVENT_TYPES: ReadonlySet<string> = new Set<MessageAction['type']>
 
 const queueIdDigest = (queueId: string): string | undefined => queueId.split('.').at(-1);
 
+/** With `self`, it leaves out what was done offline on other gateways, which their copy of the message reflects. */
 export async function loadOperatorActions(
   ledger: Pick<LedgerPort, 'readStream'>,
   spoolId: string,
+  self?: string,
 ): Promise<OperatorActions> {
+  /** For each recipient, the gateway that has deleted or bounced the message. */
+  const removedOn = new Map<string, string>();
   const outcomes = new Map<string, 'deleted' | 'bounced' | 'released'>();
   const deletedQueueIds: string[] = [];
   const released: string[] = [];
   for (const stored of await ledger.readStream(messageStream(spoolId))) {
     if (!RELEVANT_EVENT_TYPES.has(stored.kind)) continue;
+    const { node } = stored;
+    const isOffline = wasMadeOffline(stored);
+    if (isOffline && self !== undefined && node !== self) continue;
     const action = decodeEvent<MessageAction>(messageActionsDecider, stored);
     const { type, part, recipients } = action;
     if (action.type === 'HeldMailReleased' && action.pastRule !== null)
@@ -52,7 +60,12 @@ export async function loadOperatorActions(
     const isDeleted = type === 'HeldMailDropped' || type === 'QueuedMailDeleted';
     const removal = isDeleted ? 'deleted' : 'bounced';
     const outcome = type === 'HeldMailReleased' ? 'released' : removal;
-    for (const address of recipients) outcomes.set(address, outcome);
+    for (const address of recipients) {
+      // A release cancels a pending bounce, but not one that it could not know of.
+      if (outcome === 'released' && isOffline && (removedOn.get(address) ?? node) !== node) continue;
+      outcomes.set(address, outcome);
+      if (outcome !== 'released') removedOn.set(address, node);
+    }
   }
   const recipientsWith = (outcome: string): string[] =>
     [...outcomes.keys()].filter((address) => outcomes.get(address) === outcome);

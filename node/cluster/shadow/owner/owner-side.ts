@@ -141,7 +141,7 @@ export function createOwnerSide(ports: SidePorts, holderCallbacks: HolderCallbac
     mayBeMissing: (node, id) => ownSpool.isDropped(id) || !restored.isSettled(node),
     partsOnHold: () => listPartsOnHold(layout, (queueId) => drain.isHolding(queueId)),
     async hasOperatorActions(id) {
-      const actions = await loadOperatorActions(ports.ledger, id);
+      const actions = await loadOperatorActions(ports.ledger, id, view()?.self);
       return Object.values(actions).flat().length > 0;
     },
     relinquish: (ids) => ownSpool.relinquish(ids),

@@ -1,7 +1,12 @@
 /** Appends the offline journal to the event log. Every step is idempotent, so an interrupted merge is simply repeated. */
 
 import type { StoredEvent } from '#consensus/event-log.ts';
-import { formatOfflineReason, offlineMergeDecider, offlineStream } from '#domain/cluster/offline-changes.ts';
+import {
+  formatOfflineReason,
+  type OfflineConflict,
+  offlineMergeDecider,
+  offlineStream,
+} from '#domain/cluster/offline-changes.ts';
 import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type ErasureEvent, erasureDecider, erasureStream } from '#domain/users/erasure/erasure.ts';
@@ -14,6 +19,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { Change, MergeLog, MergeRule } from './merge-rule.ts';
 
 const PAGE_EVENTS = 500;
+const CONFLICTS_MAX = 10_000; // They must fit in one event.
 
 export interface MergePorts extends Pick<ProtectContext, 'node' | 'nowMs'> {
   /** The log itself, not the fork. */
@@ -59,13 +65,27 @@ export async function recordMerge(ports: MergePorts, journal: OfflineJournal): P
   if (!last) return;
   const meta = nodeMeta(node, `offline merge|${last.id}`, '', nowMs());
   const merged = { gateway: node, base: String(base), changes: changes.length, at: meta.atMs };
+  const conflicts = await findConflicts(ports.rules, changes as readonly Change[], log);
   await execute(
     ledger,
     offlineMergeDecider,
     offlineStream(node),
-    { type: 'OfflineChangesMerged', ...merged },
+    { type: 'OfflineChangesMerged', ...merged, ...(conflicts.length > 0 && { conflicts }) },
     meta,
   );
+}
+
+async function findConflicts(
+  rules: readonly MergeRule[],
+  changes: readonly Change[],
+  log: MergeLog,
+): Promise<OfflineConflict[]> {
+  const conflicts: OfflineConflict[] = [];
+  for (const change of changes) {
+    const conflict = await rules.find((rule) => rule.accepts(change))?.findConflict?.(change, log);
+    if (conflict) conflicts.push(conflict);
+  }
+  return conflicts.slice(0, CONFLICTS_MAX);
 }
 
 async function replicateDataKeys(

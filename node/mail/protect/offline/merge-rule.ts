@@ -1,5 +1,7 @@
 /** A merge rule defines which event batches may be appended offline, and how they are merged into the log. */
+
 import type { NewEvent, StoredEvent } from '#consensus/event-log.ts';
+import type { OfflineConflict } from '#domain/cluster/offline-changes.ts';
 import { type Decider, decodeEvent, encodeEvent, foldStream } from '#domain/kernel/decider.ts';
 import { type CommandMeta, eventId } from '#node/storage/ledger/execute.ts';
 
@@ -30,6 +32,8 @@ export interface MergeRule {
   merge(change: Change, log: MergeLog): Promise<readonly NewEvent[]>;
   /** Runs after the append, and again whenever the merge is repeated. */
   finish?(change: Change, log: MergeLog): Promise<void>;
+  /** What operators must be told about the change. Runs once the whole journal has been merged. */
+  findConflict?(change: Change, log: MergeLog): Promise<OfflineConflict | null>;
 }
 
 type TypedEvent = { readonly type: string };

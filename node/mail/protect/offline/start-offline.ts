@@ -10,6 +10,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { createForkingLedger } from './forking-ledger.ts';
 import { codeMergeRule } from './merge-codes.ts';
 import { domainKeyMergeRule } from './merge-domain-keys.ts';
+import { helpDeskMergeRule } from './merge-help-desk.ts';
 import { keyMergeRule } from './merge-keys.ts';
 import { partnerKeyMergeRule } from './merge-partner-keys.ts';
 import { pdfMergeRule } from './merge-pdf.ts';
@@ -33,6 +34,7 @@ export async function followLog(
     partnerKeyMergeRule,
     domainKeyMergeRule,
     codeMergeRule,
+    helpDeskMergeRule,
     webmailMergeRule(ports),
     pdfMergeRule({ ledger, closeMailbox: (pair, password) => closePdfMailbox(ports, pair, password) }),
   ];

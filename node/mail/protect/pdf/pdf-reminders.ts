@@ -46,12 +46,12 @@ export interface MailingPorts
   readonly signSystemMail: SystemMailSigner;
 }
 
-/** Returns a function that sends everything that is due. */
-export function createPdfReminderSender(ports: MailingPorts): () => Promise<void> {
+/** Returns a function that sends everything that is due. Offline, that is only the notices. */
+export function createPdfReminderSender(ports: MailingPorts): (isOffline: boolean) => Promise<void> {
   const write = createSystemMailWriter(ports);
-  return async () => {
+  return async (isOffline) => {
     const { pdf } = ports.models;
-    const invitations = [...pdf.openInvitations()].map(
+    const invitations = (isOffline ? [] : [...pdf.openInvitations()]).map(
       (invitation) => () =>
         hasPassed(ports, invitation.expiresAt)
           ? expireInvitation(ports, invitation)

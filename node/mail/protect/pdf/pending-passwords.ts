@@ -61,7 +61,8 @@ export function pendingPasswordsJob(ports: PdfWaitPorts): Job {
       ...(await listWaiting()).map((message) => () => releaseIfReady(message)),
       async () => {
         // Each reminder must be recorded before it is sent.
-        if (await isLogWritable()) await sendReminders();
+        const isOffline = !(await isLogWritable());
+        if (!isOffline || (await ports.ledger.offline.status()).active) await sendReminders(isOffline);
       },
     ]);
   }

@@ -1,12 +1,14 @@
-/** The calls that `web` makes to `protect` about quarantined, spooled and archived messages. */
+/** The calls that `web` makes to `protect` about quarantined, spooled and archived messages, and to work offline. */
+
 import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts';
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { Methods } from '#node/platform/ipc/port.ts';
 import type { ArchiveClient } from '../archive/archive-calls.ts';
+import type { HelpDeskCalls } from '../offline/help-desk-calls.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';
 import type { PreviewRequest } from './preview-gate.ts';
 
-export interface QuarantinePort extends SpoolCalls, ArchiveClient {
+export interface QuarantinePort extends SpoolCalls, ArchiveClient, HelpDeskCalls {
   outline(request: { holdId: string }): Promise<MessageOutline>;
   preview(request: PreviewRequest): Promise<MessagePreview>;
 }
@@ -22,4 +24,6 @@ export const QUARANTINE_METHODS: Methods<QuarantinePort> = {
   putArchived: true,
   decryptArchived: true,
   getDecrypted: true,
+  readForkedStream: true,
+  appendHelpDeskAction: true,
 };

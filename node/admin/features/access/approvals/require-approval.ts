@@ -10,6 +10,7 @@
  * succeeds once. Validate the input beforehand, so that nobody approves an action that cannot succeed. The approval is
  * consumed before `run` starts, and is valid again if `run` is rejected without having changed anything.
  */
+
 import { createHash, randomUUID } from 'node:crypto';
 import { TRPCError } from '@trpc/server';
 import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
@@ -22,6 +23,7 @@ import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import { findLogFormat, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
+import { requireMajority } from '#node/admin/server/api/offline-actions.ts';
 import {
   awaitReadModels,
   perform,
@@ -86,6 +88,7 @@ export async function requestApproval(
   const { approvals } = deps.models;
   const { kind, call, describeChange } = action;
   if (!approvals.isRequiredFor(kind)) return null;
+  await requireMajority(deps, 'offline.approvalWaits');
   if (actor.actor.startsWith('token/') && accountableActor(actor.actor) === 'cli')
     throw new AdminRefusal('not-allowed', 'approvals.needsOperatorToken');
   if (!accountableActor(actor.actor).startsWith('operator/')) {

@@ -4,6 +4,7 @@ import { operatorDecider, operatorStream } from '#domain/admin/operators/operato
 import { ROLES, type Role } from '#domain/admin/operators/role.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { requireMajority } from '#node/admin/server/api/offline-actions.ts';
 import { getOperatorRights } from '#node/admin/server/api/operator-rights.ts';
 import { perform, requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { KnownOperator } from '#projections/operators.ts';
@@ -114,6 +115,7 @@ export function createOperatorsService(deps: ServiceDeps) {
       { id, ...fields }: Pick<NewOperator, 'id' | 'passwordHash' | 'mustChange'>,
       actor: Actor,
     ) {
+      await requireMajority(deps, 'offline.operatorPassword');
       await perform(deps, operatorDecider, operatorStream(id), { type: 'ChangePassword', ...fields }, actor);
     },
     async setEnabled({ id, enabled }: { id: string; enabled: boolean }, actor: Actor) {

@@ -17,9 +17,15 @@ import type { LocalTraces } from '#node/admin/features/mail/messages/local-trace
 import type { QuarantineActionRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
+import {
+  lacksMajority,
+  performHelpDeskAction,
+  requireRecording,
+} from '#node/admin/server/api/offline-actions.ts';
 import { type PlainTextCode, type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
-import { perform, type ServiceDeps, throwRefusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { matchShortId, resolveShortId } from '#node/admin/server/api/short-id.ts';
+import type { OperatorActions } from '#node/cluster/shadow/owner/operator-actions.ts';
 import type { QuarantinePort } from '#node/mail/protect/quarantine/quarantine-port.ts';
 import { explainRoute } from '#node/mail/routing/explain-route.ts';
 import { findNamedRoute } from '#node/mail/routing/mailer-table.ts';
@@ -33,6 +39,7 @@ import {
 import { listQueue, listWhenJournaled } from '#node/storage/queue/queue-listing.ts';
 import {
   deleteQuarantineEntry,
+  isBeingReleased,
   isQuarantineId,
   type ReleaseRequest,
   requestRelease,
@@ -162,12 +169,6 @@ export function createLocalQueue(
     ];
   }
 
-  /** Destructive commands are rejected while they cannot be recorded. */
-  async function requireWritableLog(): Promise<void> {
-    const { writable, reason } = await deps.ledger.status().catch(throwRefusal);
-    if (!writable) throw new AdminRefusal('not-writable', 'general.notWritable', { detail: reason });
-  }
-
   /** Records an action that has already run and must appear in the audit log. */
   async function recordAfterwards(record: () => Promise<unknown>, id: string, actor: Actor): Promise<void> {
     try {
@@ -189,10 +190,11 @@ export function createLocalQueue(
     const action =
       type === 'HeldMailReleased' ? { type, pastRule: skippedRule, ...details } : { type, ...details };
     const command = { type: 'RecordAction', action } as const;
-    await perform(deps, messageActionsDecider, messageStream(extractSpoolId(id) ?? id), command, actor);
+    const stream = messageStream(extractSpoolId(id) ?? id);
+    await performHelpDeskAction(spoolPorts, messageActionsDecider, stream, command, actor);
   }
 
-  /** Harmless actions run even while the event log is not writable, because mail must keep flowing. The trace still shows them. */
+  /** Harmless actions run even if they cannot be recorded, because mail must keep flowing. The trace still shows them. */
   async function tryRecording(record: () => Promise<unknown>, type: string, id: string, actor: Actor) {
     try {
       await record();
@@ -207,6 +209,17 @@ export function createLocalQueue(
 
   const recordIfPossible = (type: MessageAction['type'], part: RecordedPart, actor: Actor): Promise<void> =>
     tryRecording(() => recordAction(type, part, actor), type, part.id, actor);
+
+  async function applyToQueued(
+    action: QueuedAction,
+    queueId: string,
+    text: string | undefined,
+    { actor, reason }: Actor,
+  ): Promise<Outcome> {
+    const args = { queueId, by: actor, reason, ...(text ? { text } : {}) };
+    const result = await runQueueCommand(layout, { command: COMMANDS[action], ...args }, Date.now());
+    return (Object.keys(result ?? {}) as CommandOutcome[])[0] ?? 'pending';
+  }
 
   async function actOnQueued(
     action: QueuedAction,
@@ -226,15 +239,13 @@ export function createLocalQueue(
     let outcome: Outcome;
     if (spooled) {
       // Unlike `send`, `protect` may decline. A recorded deletion would then still apply after a takeover.
-      if (isIrreversible) await requireWritableLog();
+      if (isIrreversible) await requireRecording(deps);
       checkLogFormatFor(deps, EVENTS[action]);
       outcome = await applyToSpooled(spoolPorts, spooled, { act: action, text }, actor);
       if (outcome === 'done' || outcome === 'saved') await recordAfterwards(record, part.id, actor);
     } else {
       await record();
-      const args = { queueId: part.id, by: actor.actor, reason: actor.reason, ...(text ? { text } : {}) };
-      const result = await runQueueCommand(layout, { command: COMMANDS[action], ...args }, Date.now());
-      outcome = (Object.keys(result ?? {}) as CommandOutcome[])[0] ?? 'pending';
+      outcome = await applyToQueued(action, part.id, text, actor);
     }
     // A `retry` counts as successful if the message has just left the queue.
     if (outcome !== 'done' && !(action === 'retry' && outcome === 'too-late'))
@@ -266,7 +277,13 @@ export function createLocalQueue(
     } as const;
     const stream = domainQueueStream(domain.toLowerCase());
     const record = () =>
-      perform(deps, messageActionsDecider, stream, { type: 'RecordAction', action: details }, actor);
+      performHelpDeskAction(
+        spoolPorts,
+        messageActionsDecider,
+        stream,
+        { type: 'RecordAction', action: details },
+        actor,
+      );
     if (action === 'remove' || action === 'giveBack') await record();
     else await tryRecording(record, action, domain, actor);
   }
@@ -277,6 +294,8 @@ export function createLocalQueue(
     actor: Actor,
   ): Promise<ReleaseOutcome | undefined> {
     const part = resolveShortId(id, findQuarantinedParts(id), 'quarantine.notFound');
+    const isOffline = await lacksMajority(deps);
+    if (isOffline) await requireRecording(deps);
     if (part.isInQueue) {
       if (action === 'pastRule') throw new AdminRefusal('not-allowed', 'quarantine.nothingToSkip');
       await actOnQueued(EQUIVALENT_QUEUE_ACTIONS[action], { act: action, id: part.id, text }, actor);
@@ -287,7 +306,7 @@ export function createLocalQueue(
     const requestedAtMs = Date.now();
     switch (action) {
       case 'release':
-        await recordIfPossible('HeldMailReleased', part, actor);
+        await (isOffline ? recordAction : recordIfPossible)('HeldMailReleased', part, actor);
         release(part, { pastRule: null });
         break;
       case 'pastRule':
@@ -307,6 +326,11 @@ export function createLocalQueue(
           throw new AdminRefusal('conflict', 'quarantine.beingReleased');
         break;
     }
+    traceAction(action, part, actor);
+    return action === 'drop' ? undefined : awaitReleaseOutcome(deps, part, requestedAtMs);
+  }
+
+  function traceAction(action: QuarantineAction, part: QuarantineRow, actor: Actor): void {
     const { holdId, spoolId, recipients } = part;
     const { actor: actorName, reason, atMs } = actor;
     const record = {
@@ -320,7 +344,34 @@ export function createLocalQueue(
       reason,
     };
     deps.journal.write(record satisfies Omit<QuarantineActionRecord, 'event'> & { event: string });
-    return action === 'drop' ? undefined : awaitReleaseOutcome(deps, part, requestedAtMs);
+  }
+
+  /** Carries out deletions and bounces that another gateway has recorded, on the parts that are still here. */
+  async function applyRemovals(removals: ReadonlyMap<string, OperatorActions>, actor: Actor): Promise<void> {
+    const findRemoval = (part: RecordedPart): 'remove' | 'giveBack' | null => {
+      const actions = removals.get(extractSpoolId(part.id) ?? '');
+      if (actions?.deletedQueueIds.includes(part.id)) return 'remove';
+      if (!actions || part.isReport || part.recipients.length === 0) return null;
+      if (part.recipients.every((address) => actions.deleted.includes(address))) return 'remove';
+      const removed = [...actions.deleted, ...actions.bounced];
+      return part.recipients.every((address) => removed.includes(address)) ? 'giveBack' : null;
+    };
+    await spool.list();
+    for (const part of listQueuedParts()) {
+      const action = findRemoval(part);
+      if (action === null || part.spooled?.held) continue; // One on hold is in the quarantine.
+      if (part.spooled) await applyToSpooled(spoolPorts, part.spooled, { act: action }, actor);
+      else await applyToQueued(action, part.id, undefined, actor);
+    }
+    for (const row of listQuarantineRows(layout)) {
+      const action = findRemoval({ ...row, id: row.holdId });
+      if (action === null || isBeingReleased(layout, row.holdId)) continue;
+      const isDone =
+        action === 'remove'
+          ? deleteQuarantineEntry(layout, row.holdId)
+          : requestRelease(layout, row.holdId, { pastRule: null, sendBack: { text: '' } });
+      if (isDone) traceAction(action === 'remove' ? 'drop' : 'sendBack', row, actor);
+    }
   }
 
   /** `protect` picks the request up within a second. */
@@ -346,6 +397,7 @@ export function createLocalQueue(
         throw new AdminRefusal('unknown', 'queue.noRoute');
       return explainRoute(deps.settings, address, via);
     },
+    applyRemovals,
     recordForDomain,
     applyForDomain,
     listQuarantined: () =>

@@ -4,7 +4,6 @@
  * such as an SMS gateway, that delivers passwords.
  */
 
-import { LogError } from '#consensus/event-log.ts';
 import { addressKey, canonicalDomain } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { pdfAccessDecider, pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
@@ -31,14 +30,26 @@ import {
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
 import {
+  type HelpDeskDeps,
+  lacksMajority,
+  performHelpDeskAction,
+} from '#node/admin/server/api/offline-actions.ts';
+import {
+  type AccountModels,
+  type OfflineViewDeps,
+  requireCompleteView,
+  withOfflineChanges,
+} from '#node/admin/server/api/offline-view.ts';
+import {
   matchesSearch,
   paginate,
   perform,
+  refusal,
   type ServiceDeps,
   throwRefusal,
-  toRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { PreviewRequest, TemplatePreview } from '#node/formats/pdf/preview/template-preview.ts';
+import { eventId } from '#node/storage/ledger/execute.ts';
 
 /** `none`: reset, so the next PDF creates a new password. `invited`: a message is waiting for the recipient to choose one. */
 export type PdfPasswordState = 'in-force' | 'expired' | 'none' | 'invited';
@@ -91,29 +102,43 @@ export interface PairAddresses {
   readonly recipient: string;
 }
 
+interface PairsView extends Pick<AccountModels, 'pdf'> {
+  readonly nowMs: number;
+}
+
 export type PdfService = ReturnType<typeof pdfService>;
 
-export function pdfService(deps: ServiceDeps) {
+export function pdfService(deps: HelpDeskDeps & OfflineViewDeps) {
   const { pdf } = deps.models;
   const normalisePair = ({ sender, recipient }: PairAddresses): PairAddresses => ({
     sender: isAnySender(sender) ? sender : addressKey(parseAddressInput(sender)),
     recipient: addressKey(parseAddressInput(recipient)),
   });
-  const requirePair = async (addresses: PairAddresses): Promise<PairAddresses> => {
+  /** `isKnown` tells whether the pair has what the caller needs. */
+  async function requirePair(
+    addresses: PairAddresses,
+    isKnown = (pair: PdfPair): boolean => pair.version > 0,
+  ): Promise<PairAddresses> {
     const { sender, recipient } = normalisePair(addresses);
-    if (pdf.getPair(sender, recipient).version > 0) return { sender, recipient };
-    // A password that was made offline is unknown here until the merge.
-    const { writeBlocker, reason } = await deps.ledger.status();
-    if (writeBlocker === 'no-quorum') throw toRefusal(new LogError(writeBlocker, reason));
-    throw new AdminRefusal('unknown', 'pdf.noPairPassword');
-  };
-  const listRows = (): PdfPairRow[] => listPairs(deps).map((pair) => toRow(deps, pair));
+    if (isKnown(pdf.getPair(sender, recipient))) return { sender, recipient };
+    const pair = (await withOfflineChanges(deps)).pdf.getPair(sender, recipient);
+    if (!isKnown(pair)) {
+      await requireCompleteView(deps);
+      throw pair.version > 0 ? refusal('no-password') : new AdminRefusal('unknown', 'pdf.noPairPassword');
+    }
+    if (!(await lacksMajority(deps))) throw new AdminRefusal('not-writable', 'offline.notMerged');
+    return { sender, recipient };
+  }
+  const loadView = async (): Promise<PairsView> => ({
+    pdf: (await withOfflineChanges(deps)).pdf,
+    nowMs: deps.nowMs(),
+  });
   return {
     /** With `address`, only the pairs in which it is the sender or the recipient. */
     async pairs(request: PageRequest & { address?: string | undefined }): Promise<Page<PdfPairRow>> {
       const addressFilter =
         request.address === undefined ? null : addressKey(parseAddressInput(request.address));
-      const matchingRows = listRows()
+      const matchingRows = listRows(await loadView())
         .filter(
           ({ sender, recipient }) =>
             addressFilter === null || sender === addressFilter || recipient === addressFilter,
@@ -124,20 +149,29 @@ export function pdfService(deps: ServiceDeps) {
     },
     async pair(addresses: PairAddresses): Promise<PdfPairDetail | null> {
       const { sender, recipient } = normalisePair(addresses);
-      const pair = listPairs(deps).find(
+      const view = await loadView();
+      const pair = listPairs(view).find(
         (candidate) => candidate.sender === sender && candidate.recipient === recipient,
       );
-      return pair ? toDetail(deps, pair) : null;
+      if (pair) return toDetail(view, pair);
+      await requireCompleteView(deps);
+      return null;
     },
     /** Reveals the password after recording the access and its reason. */
     async show(
       { number, ...addresses }: PairAddresses & { number: number },
       actor: Actor,
     ): Promise<{ readonly password: string }> {
-      const { sender, recipient } = await requirePair(addresses);
+      const { sender, recipient } = await requirePair(addresses, ({ passwords }) =>
+        passwords.some(({ version }) => version === number),
+      );
       const stream = pdfPairStream(sender, recipient);
       const command = { type: 'ShowPdfPassword', password: number } as const;
-      const { version: shownVersion } = await perform(deps, pdfPairDecider, stream, command, actor);
+      await performHelpDeskAction(deps, pdfPairDecider, stream, command, actor);
+      // `keys` reads the stream in the same way, and so gives the event the same version.
+      const events = await deps.ledger.offline.readStream(stream).catch(throwRefusal);
+      const shownId = eventId(actor.requestId, 0);
+      const shownVersion = events.findIndex(({ id }) => id === shownId) + 1;
       return { password: await deps.keys.showPdfPassword({ stream, shownVersion }).catch(throwRefusal) };
     },
     /** The next PDF creates a new password. */
@@ -149,7 +183,7 @@ export function pdfService(deps: ServiceDeps) {
     /** Sends the password to the sender again. */
     async resendNotice(addresses: PairAddresses, actor: Actor) {
       const { sender, recipient } = await requirePair(addresses);
-      await perform(
+      await performHelpDeskAction(
         deps,
         pdfPairDecider,
         pdfPairStream(sender, recipient),
@@ -160,9 +194,12 @@ export function pdfService(deps: ServiceDeps) {
     async unlock(addresses: PairAddresses, actor: Actor) {
       const { sender, recipient } = await requirePair(addresses);
       const command = { type: 'UnlockPdfAccount' } as const;
-      await perform(deps, pdfAccessDecider, pdfAccessStream(sender, recipient), command, actor);
+      await performHelpDeskAction(deps, pdfAccessDecider, pdfAccessStream(sender, recipient), command, actor);
     },
-    statistics: async () => computeStatistics(listRows(), listPairs(deps), deps.nowMs()),
+    async statistics() {
+      const view = await loadView();
+      return computeStatistics(listRows(view), listPairs(view), view.nowMs);
+    },
     /** Includes the public key that verifies orders to the messenger (raw Ed25519, base64url). */
     async policy(): Promise<{ readonly policy: PdfPolicy; readonly messengerKey: string }> {
       if (deps.pastView) return { policy: pdf.policy, messengerKey: '' }; // The key is in the vault, not in the event log.
@@ -211,12 +248,12 @@ function parseTemplateDomain({ models }: ServiceDeps, text: string): string {
 }
 
 /** Includes pairs that have only an invitation so far. */
-function listPairs({ models }: ServiceDeps): PdfPair[] {
-  const invited = [...models.pdf.openInvitations()].filter(
-    ({ sender, recipient }) => models.pdf.getPair(sender, recipient).passwords.length === 0,
+function listPairs({ pdf }: PairsView): PdfPair[] {
+  const invited = [...pdf.openInvitations()].filter(
+    ({ sender, recipient }) => pdf.getPair(sender, recipient).passwords.length === 0,
   );
   return [
-    ...models.pdf.pairs(),
+    ...pdf.pairs(),
     ...invited.map(({ sender, recipient }) => ({
       ...pdfPairDecider.initialState,
       sender: addressKey(sender),
@@ -225,10 +262,10 @@ function listPairs({ models }: ServiceDeps): PdfPair[] {
   ];
 }
 
-function toRow(deps: ServiceDeps, pair: PdfPair): PdfPairRow {
-  const { pdf } = deps.models;
+const listRows = (view: PairsView): PdfPairRow[] => listPairs(view).map((pair) => toRow(view, pair));
+
+function toRow({ pdf, nowMs }: PairsView, pair: PdfPair): PdfPairRow {
   const { sender, recipient, passwords } = pair;
-  const nowMs = deps.nowMs();
   const newest = passwords.at(-1);
   const access = pdf.getAccess(sender, recipient);
   const invitation = pdf.getInvitation(sender, recipient);
@@ -250,11 +287,11 @@ function toRow(deps: ServiceDeps, pair: PdfPair): PdfPairRow {
   };
 }
 
-function toDetail(deps: ServiceDeps, pair: PdfPair): PdfPairDetail {
+function toDetail(view: PairsView, pair: PdfPair): PdfPairDetail {
   const history = pair.passwords.map(({ version, origin, since, until, expiresAt, handedOver }) => {
     return { number: version, origin, sinceMs: since, untilMs: until, expiresAtMs: expiresAt, handedOver };
   });
-  return { ...toRow(deps, pair), language: pair.language, history: history.reverse() };
+  return { ...toRow(view, pair), language: pair.language, history: history.reverse() };
 }
 
 const STATISTICS_DAYS = 30;

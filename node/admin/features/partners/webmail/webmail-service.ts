@@ -17,6 +17,12 @@ import {
   type Page,
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
+import { requireMajority } from '#node/admin/server/api/offline-actions.ts';
+import {
+  type OfflineViewDeps,
+  requireCompleteView,
+  withOfflineChanges,
+} from '#node/admin/server/api/offline-view.ts';
 import type { PlainTextCode } from '#node/admin/server/api/refusal-text.ts';
 import {
   awaitReadModels,
@@ -25,7 +31,6 @@ import {
   perform,
   recordSetting,
   refusal,
-  type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import { getAddressLanguage } from '#node/mail/protect/context/context.ts';
@@ -129,7 +134,7 @@ type PolicyInput = Omit<WebmailPolicy, OptionalSetting> & {
 
 export type WebmailService = ReturnType<typeof webmailService>;
 
-export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTraces }) {
+export function webmailService(deps: OfflineViewDeps & { readonly traces: ClusterTraces }) {
   const { models, layout, traces, settings } = deps;
   const { webmail } = models;
   const isGatewayName = (server: string): boolean =>
@@ -143,6 +148,7 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
     actor: Actor,
     sender?: string,
   ): Promise<{ password: string }> {
+    await requireMajority(deps, 'offline.webmailReset');
     const result = await operation(
       deps,
       parseAddressInput(address),
@@ -210,21 +216,33 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
       request: PageRequest & { state: WebmailAccountState | null; address?: string | undefined },
     ): Promise<Page<WebmailAccountRow>> {
       const { search, state, address } = request;
+      const view = await withOfflineChanges(deps);
       const accounts =
-        address === undefined ? webmail.accounts() : webmail.listAccounts(parseAddressInput(address));
-      const matchingRows = listAccounts(models, accounts).filter(
+        address === undefined
+          ? view.webmail.accounts()
+          : view.webmail.listAccounts(parseAddressInput(address));
+      const matchingRows = listAccounts(view, accounts).filter(
         (row) => (state === null || row.state === state) && matchesSearch(search, row.address),
       );
       return paginate(matchingRows, request);
     },
     /** Newest first. */
-    history: async ({ address }: { address: string }): Promise<readonly WebmailAccountEventRow[]> =>
-      (await loadAccountHistory(deps, parseAddressInput(address)).catch(throwRefusal)).reverse(),
+    async history({ address }: { address: string }): Promise<readonly WebmailAccountEventRow[]> {
+      const { ledger, pastView } = deps;
+      const ports = {
+        ledger: pastView ? ledger : { ...ledger, readStream: ledger.offline.readStream },
+        models: await withOfflineChanges(deps),
+      };
+      const rows = await loadAccountHistory(ports, parseAddressInput(address)).catch(throwRefusal);
+      if (rows.length === 0) await requireCompleteView(deps);
+      return rows.reverse();
+    },
     /** Existing messages remain readable. */
     resetPassword: ({ address }: { address: string }, actor: Actor) =>
       issueNewPassword(resetAccount, address, actor),
     async resetForSender(request: { address: string }, actor: Actor): Promise<{ sender: string }> {
       const address = parseAddressInput(request.address);
+      await requireMajority(deps, 'offline.webmailReset');
       const senders = currentAccounts(models, address).map(({ sender }) => sender);
       if (senders.length === 0) throw new AdminRefusal('unknown', 'webmail.noAccount');
       const internalSenders = senders.filter((sender) => models.users.findDomain(sender) !== null);

@@ -12,6 +12,7 @@ import {
   type Page,
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
+import { type AccountModels, withOfflineChanges } from '#node/admin/server/api/offline-view.ts';
 import { matchesSearch, paginate, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { listAccounts, type WebmailAccountState } from '#node/partners/webmail-accounts/manage-accounts.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
@@ -44,8 +45,12 @@ interface ExternalUsersRequest extends PageRequest {
 }
 
 /** Yields an address once for each certificate, key or PDF password that it has. */
-function* holderAddresses(models: ReadModels, source: Exclude<ExternalSource, 'webmail'>): Iterable<string> {
-  const { certificates, partnerKeys, keyAssignments, pdf } = models;
+function* holderAddresses(
+  models: ReadModels,
+  { pdf }: AccountModels,
+  source: Exclude<ExternalSource, 'webmail'>,
+): Iterable<string> {
+  const { certificates, partnerKeys, keyAssignments } = models;
   if (source === 'pdf') {
     for (const { recipient } of pdf.pairs()) yield recipient;
     for (const { sender, recipient } of pdf.openInvitations())
@@ -67,6 +72,7 @@ export function externalUsersService(deps: ServiceDeps) {
   return {
     /** Sorted by address unless the request says otherwise. */
     async list({ sources, having, ...request }: ExternalUsersRequest): Promise<Page<ExternalUserRow>> {
+      const view = await withOfflineChanges(deps);
       const initialCount = (source: ExternalSource): number | null => (sources.includes(source) ? 0 : null);
       const emptyCounts = {
         smime: initialCount('smime'),
@@ -81,15 +87,15 @@ export function externalUsersService(deps: ServiceDeps) {
       };
       for (const source of sources) {
         if (source === 'webmail') {
-          for (const { address, state, isSuperseded } of listAccounts(models, models.webmail.accounts()))
+          for (const { address, state, isSuperseded } of listAccounts(view, view.webmail.accounts()))
             if (!isSuperseded) getOrCreateRow(address).webmail = state;
         } else {
-          for (const address of holderAddresses(models, source)) getOrCreateRow(address)[source]! += 1;
+          for (const address of holderAddresses(models, view, source)) getOrCreateRow(address)[source]! += 1;
         }
       }
       const languageSources = [
-        ...(sources.includes('pdf') ? models.pdf.pairs() : []),
-        ...(sources.includes('webmail') ? models.webmail.accounts() : []),
+        ...(sources.includes('pdf') ? view.pdf.pairs() : []),
+        ...(sources.includes('webmail') ? view.webmail.accounts() : []),
       ];
       for (const holder of languageSources) {
         const row = rows.get(addressKey('recipient' in holder ? holder.recipient : holder.address));

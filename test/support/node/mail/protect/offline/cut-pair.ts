@@ -110,6 +110,8 @@ export async function cutPair() {
       feed,
       certificateAuthority,
       journal,
+      /** The log without the fork, as `web` sees it. */
+      localLedger: local,
       mergeJob,
       async stop() {
         const stopped = feed.stop();

@@ -1,0 +1,127 @@
+/**
+ * Follows up the merge of an offline journal, and reports its conflicts (docs/development/adr/0026-offline-operation.md).
+ *
+ * During a partition, both sides can have a message. One that was deleted or bounced offline on another gateway is
+ * therefore removed here too. If it has already been delivered here, only this gateway's traces show that conflict.
+ */
+import { randomUUID } from 'node:crypto';
+import { formatOfflineReason } from '#domain/cluster/offline-changes.ts';
+import { MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
+import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import { ROWS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
+import type { MessageRecords } from '#node/admin/features/mail/messages/trace-records.ts';
+import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { loadOperatorActions, type OperatorActions } from '#node/cluster/shadow/owner/operator-actions.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
+import type { OfflineMerge } from '#projections/offline-merges.ts';
+import type { LocalQueue } from './local-queue.ts';
+
+const POLL_MS = 2 * SECOND_MS;
+const FOLLOW_UP_MS = 5 * MINUTE_MS; // Outlasts a delivery or a handover that was in progress at the merge.
+const LISTED_MAX = 10;
+
+interface ConflictDeps extends Pick<ServiceDeps, 'ledger' | 'models' | 'settings' | 'nowMs'> {
+  readonly queue: Pick<LocalQueue, 'applyRemovals'>;
+  readonly traces: Pick<LocalTraces, 'handleQuery'>;
+}
+
+interface FollowUp {
+  readonly untilMs: number;
+  /** By spool id. */
+  readonly removals: ReadonlyMap<string, OperatorActions>;
+  deliveredIds: readonly string[];
+}
+
+export interface OfflineConflicts {
+  readonly job: Job;
+  alerts(): Alert[];
+}
+
+export function watchOfflineConflicts(deps: ConflictDeps): OfflineConflicts {
+  const { ledger, models, settings, queue, traces, nowMs } = deps;
+  /** By the position of the merge. */
+  const followUps = new Map<bigint, FollowUp>();
+
+  async function beginFollowUp({ removedIds }: OfflineMerge): Promise<FollowUp> {
+    const removals = new Map<string, OperatorActions>();
+    for (const id of removedIds) removals.set(id, await loadOperatorActions(ledger, id));
+    return { untilMs: nowMs() + FOLLOW_UP_MS, removals, deliveredIds: [] };
+  }
+
+  async function run(): Promise<void> {
+    const merges = models.offlineMerges.listRecent(nowMs());
+    for (const position of followUps.keys())
+      if (!merges.some((merge) => merge.position === position)) followUps.delete(position);
+    for (const merge of merges) {
+      if (merge.gateway === settings.node || merge.removedIds.length === 0) continue;
+      const followUp = followUps.get(merge.position) ?? (await beginFollowUp(merge));
+      followUps.set(merge.position, followUp);
+      if (nowMs() > followUp.untilMs) continue;
+      const reason = formatOfflineReason(merge.gateway, '');
+      const actor = { actor: 'system', reason, requestId: randomUUID(), atMs: nowMs() };
+      await queue.applyRemovals(followUp.removals, actor);
+      followUp.deliveredIds = await findDelivered(traces, followUp.removals);
+    }
+  }
+
+  function listAlerts({ gateway, position, conflicts }: OfflineMerge): Alert[] {
+    const alerts = [...Map.groupBy(conflicts, ({ kind }) => kind)].map(([kind, group]) =>
+      createAlert('amber', 'offline-conflict', {
+        name: `${kind} ${position}`,
+        context: kind,
+        gateway,
+        number: group.length,
+        events: formatList(group.map((conflict) => conflict.position)),
+      }),
+    );
+    const ids = followUps.get(position)?.deliveredIds ?? [];
+    if (ids.length === 0) return alerts;
+    const facts = { name: String(position), gateway, count: ids.length, ids: formatList(ids) };
+    return [...alerts, createAlert('amber', 'removed-but-delivered', facts)];
+  }
+
+  return {
+    job: { name: 'follow up offline changes', intervalMs: POLL_MS, runAtStart: true, detached: true, run },
+    alerts: () => models.offlineMerges.listRecent(nowMs()).flatMap(listAlerts),
+  };
+}
+
+const formatList = (items: readonly string[]): string =>
+  [...items.slice(0, LISTED_MAX), ...(items.length > LISTED_MAX ? ['…'] : [])].join(', ');
+
+/** The messages that this gateway has delivered to a recipient for whom they were removed. */
+async function findDelivered(
+  traces: ConflictDeps['traces'],
+  removals: FollowUp['removals'],
+): Promise<string[]> {
+  const ids = [...removals.keys()];
+  const delivered: string[] = [];
+  for (let offset = 0; offset < ids.length; offset += ROWS_MAX) {
+    const { sources } = await traces.handleQuery({
+      ask: 'parts',
+      spoolIds: ids.slice(offset, offset + ROWS_MAX),
+    });
+    for (const { spoolId, parts } of sources.find((source) => source.of === null)?.mails ?? []) {
+      const actions = removals.get(spoolId);
+      if (actions && wasDelivered(parts, actions)) delivered.push(spoolId);
+    }
+  }
+  return delivered;
+}
+
+function wasDelivered({ decided, sent }: MessageRecords, { deleted, bounced }: OperatorActions): boolean {
+  const removed = new Set([...deleted, ...bounced]);
+  const copies = (decided?.recipients ?? []).flatMap(({ recipient, copies: all }) =>
+    all.filter(({ deliverTo }) => removed.has(recipient) || removed.has(deliverTo)),
+  );
+  // A record without recipients is about all of the copy's.
+  return sent.some(
+    ({ event, queueId, recipients }) =>
+      event === 'delivered' &&
+      copies.some(
+        (copy) =>
+          copy.queueId === queueId && (recipients.length === 0 || recipients.includes(copy.deliverTo)),
+      ),
+  );
+}

@@ -1,0 +1,72 @@
+/** What operators can and cannot do without a majority (docs/development/adr/0026-offline-operation.md). */
+import type { Decider } from '#domain/kernel/decider.ts';
+import type { HelpDeskCalls } from '#node/mail/protect/offline/help-desk-calls.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { type Actor, AdminRefusal } from './admin-request.ts';
+import type { PlainTextCode } from './refusal-text.ts';
+import {
+  type DeciderRefusal,
+  perform,
+  type ServiceDeps,
+  throwRefusal,
+  type WithOptionalTime,
+} from './service-deps.ts';
+
+export interface HelpDeskDeps extends ServiceDeps {
+  readonly protect: HelpDeskCalls;
+}
+
+interface StatusDeps {
+  readonly ledger: Pick<LedgerPort, 'status'>;
+}
+
+/** False if the `ledger` process does not respond. */
+export const lacksMajority = ({ ledger }: StatusDeps): Promise<boolean> =>
+  ledger.status().then(
+    ({ writeBlocker }) => writeBlocker === 'no-quorum',
+    () => false,
+  );
+
+/** For an action that has no merge rule. `text` tells the operator why it waits, and what to do instead. */
+export async function requireMajority(
+  deps: StatusDeps,
+  text: PlainTextCode & `offline.${string}`,
+): Promise<void> {
+  if (await lacksMajority(deps)) throw new AdminRefusal('not-writable', text);
+}
+
+/** Where a help desk action would be recorded now. Rejects if it cannot be. */
+export async function requireRecording({ ledger, nowMs }: ServiceDeps): Promise<'log' | 'journal'> {
+  const { writable, writeBlocker, reason } = await ledger.status().catch(throwRefusal);
+  if (writable) return 'log';
+  if (writeBlocker === 'no-quorum') {
+    const { active, untilMs } = await ledger.offline.status().catch(throwRefusal);
+    if (active) return 'journal';
+    if (untilMs === null) throw new AdminRefusal('not-writable', 'offline.off');
+    if (untilMs <= nowMs()) throw new AdminRefusal('not-writable', 'offline.ended');
+  }
+  throw new AdminRefusal('not-writable', 'general.notWritable', { detail: reason });
+}
+
+/** Like `perform`, but during offline operation the event goes into the offline journal. It is on disk in both cases. */
+export async function performHelpDeskAction<
+  C,
+  E extends { readonly type: string },
+  S,
+  R extends DeciderRefusal,
+>(
+  deps: HelpDeskDeps,
+  decider: Decider<C, E, S, R>,
+  stream: string,
+  command: WithOptionalTime<C>,
+  actor: Actor,
+): Promise<void> {
+  const ledger = (await requireRecording(deps)) === 'log' ? deps.ledger : toForkedLedger(deps);
+  await perform({ ...deps, ledger }, decider, stream, command, actor);
+}
+
+const toForkedLedger = ({ ledger, protect }: HelpDeskDeps): LedgerPort => ({
+  ...ledger,
+  readStream: (stream) => protect.readForkedStream({ stream }),
+  append: (batch, expected) => protect.appendHelpDeskAction({ batch, expected }),
+});

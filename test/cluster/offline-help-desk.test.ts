@@ -1,0 +1,145 @@
+/**
+ * The help desk works on the standby of a real pair while the voter is down, also on the voter's messages. When the voter
+ * returns, it delivers none of them, and the audit log has every action.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { after, before, describe, it } from 'node:test';
+import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
+import type { QuarantineRow, QueuedRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { PdfPairDetail } from '#node/admin/features/partners/pdf/pdf-service.ts';
+import type { Page } from '#node/admin/server/api/admin-request.ts';
+import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { findOwners, untilTwoCopies } from '#test/support/cluster/two-copies.ts';
+import { acceptMessage } from '#test/support/cluster/waiting-messages.ts';
+import { addOurDomain } from '#test/support/gateway/our-domain.ts';
+import { alice, pdfStage } from '#test/support/gateway/pdf-stage.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
+
+const WITHIN_MS = 120_000;
+const OURS = 'ours.example';
+const CLIENT = 'client@clients.example';
+const REASON = 'phone call';
+let cluster: ScratchCluster;
+let voter: Gateway;
+let standby: Gateway;
+let hop: NextHop;
+let isDeferring = true;
+const ids = new Map<string, string>();
+
+before(async () => {
+  hop = await nextHop({
+    on: (line) => (isDeferring && /^RCPT.*later/.test(line) ? '451 4.2.0 not now' : undefined),
+  });
+  const routes = [OURS, 'example.org', 'clients.example', 'partner.example'].map((domain) => ({
+    domain,
+    host: '127.0.0.1',
+    port: hop.port,
+    tls: 'none',
+  }));
+  cluster = await ScratchCluster.start({
+    settings: {
+      send: { routes, retryAfterMs: [2000] },
+      cluster: { takeoverAfterMs: '8s', offlineLimitMs: 3_600_000 },
+    },
+  });
+  await cluster.init();
+  await addDomain(cluster.first, OURS);
+  await cluster.join();
+  [voter, standby] = cluster.gateways as [Gateway, Gateway];
+  for (const gateway of [voter, standby]) await cluster.whole(gateway);
+  await addOurDomain(voter, 'example.org');
+  const encrypt = {
+    do: 'encrypt',
+    methods: ['pdf'],
+    otherwise: 'back-to-sender',
+    headers: 'copied',
+  } as const;
+  await pdfStage(voter).publish([
+    { name: 'review', when: { recipient: 'held@*' }, passes: [{ actions: [{ do: 'hold' }] }] },
+    { name: 'pdf', when: { direction: 'outgoing' }, passes: [{ actions: [encrypt] }] },
+    { name: 'rest', when: { always: true }, passes: [{ actions: [{ do: 'decrypt' }] }] },
+  ]);
+});
+after(async () => {
+  await cluster?.remove();
+  await hop.close();
+});
+
+const eventually = (condition: () => boolean | Promise<boolean>): Promise<void> =>
+  until(condition, WITHIN_MS, () => cluster.output());
+const onStandby = (...words: string[]) => cli(standby.settingsFile, ...words, '--reason', REASON);
+const quarantined = (on: Gateway) => on.admin.query<QuarantineRow[]>('queue.held');
+const queued = (on: Gateway) => on.admin.query<QueuedRow[]>('queue.list');
+const countFor = (address: string): number => hop.mails.filter(({ to }) => to.includes(address)).length;
+
+describe('the help desk while the voter is down', () => {
+  it("releases, deletes and bounces the voter's messages", async () => {
+    for (const name of ['released', 'deleted', 'bounced'])
+      ids.set(name, await acceptMessage(voter, name, [`held@${OURS}`], `${name}@partner.example`));
+    ids.set('deferred', await acceptMessage(voter, 'deferred', [`later@${OURS}`]));
+    await eventually(async () => (await quarantined(voter)).length === 3);
+    await untilTwoCopies([voter, standby], [...ids.values()], WITHIN_MS, () => cluster.output());
+    await killWithEtcd(voter);
+    await eventually(async () => (await quarantined(standby)).length === 3);
+    await eventually(async () => (await queued(standby)).some(({ attempts }) => attempts > 0));
+
+    const rows = await quarantined(standby);
+    const holdId = (name: string): string => rows.find(({ spoolId }) => spoolId === ids.get(name))!.holdId;
+    const [{ queueId }] = (await queued(standby)) as [QueuedRow];
+    await succeeds(onStandby('queue', 'hold', queueId));
+    await succeeds(onStandby('queue', 'delete', queueId));
+    await succeeds(onStandby('quarantine', 'release', holdId('released'), '--skip-rule'));
+    await succeeds(onStandby('quarantine', 'delete', holdId('deleted')));
+    await succeeds(onStandby('quarantine', 'bounce', holdId('bounced')));
+    await eventually(() => countFor(`held@${OURS}`) === 1 && countFor('bounced@partner.example') === 1);
+  });
+
+  it('shows and resends a PDF password that was made offline, and unlocks its recipient', async () => {
+    await pdfStage(standby).send({ to: [CLIENT], subject: 'Your results' });
+    await eventually(() => countFor(CLIENT) === 1 && countFor(alice) === 1);
+    const { history } = await standby.admin.query<PdfPairDetail>('pdf.pair', {
+      sender: alice,
+      recipient: CLIENT,
+    });
+    const pair = [CLIENT, '--sender', alice];
+    const { out } = await succeeds(
+      onStandby('pdf', 'show-password', ...pair, '--number', String(history[0]!.number)),
+    );
+    await succeeds(onStandby('pdf', 'resend-notice', ...pair));
+    await succeeds(onStandby('pdf', 'unlock', ...pair));
+    const password = out.trim().split('\n')[0]!;
+    await eventually(() => countFor(alice) === 2);
+    for (const { raw } of hop.mails.filter(({ to }) => to.includes(alice))) assert.ok(raw.includes(password));
+    const unknown = { sender: alice, recipient: 'other@clients.example' };
+    await assert.rejects(standby.admin.query('pdf.pair', unknown), /unreachable: gw-1/);
+  });
+
+  it('finds every action in the audit log when the voter is back, which repeats none', async () => {
+    isDeferring = false;
+    await voter.start();
+    await eventually(() => !existsSync(standby.layout.offlineJournal));
+    await eventually(() => [...ids.values()].every((id) => findOwners([voter, standby], id).length === 0));
+    const search = `made offline on gw-2: ${REASON}`;
+    const { rows } = await voter.admin.query<Page<AuditRow>>('audit.events', { search });
+    assert.deepEqual(rows.map(({ kind }) => kind).reverse(), [
+      'QueuedMailStopped',
+      'QueuedMailDeleted',
+      'HeldMailReleased',
+      'HeldMailDropped',
+      'HeldMailReturned',
+      'PdfPasswordShown',
+      'PdfNoticeAsked',
+      'PdfAccountUnlocked',
+    ]);
+    assert.deepEqual(
+      [`held@${OURS}`, `later@${OURS}`, 'bounced@partner.example', alice].map(countFor),
+      [1, 0, 1, 2],
+    );
+  });
+});
