@@ -188,7 +188,8 @@ describe('PDF passwords without a majority', () => {
   });
 
   it('are not sent to the sender again by the merge, nor once the recipient has chosen their own', async () => {
-    const [sent, chosen] = ['sent@clients.example', 'chosen@clients.example'];
+    const sent = 'sent@clients.example';
+    const chosen = 'chosen@clients.example';
     for (const recipient of [sent, chosen]) await on.pdf('voter', recipient);
     await cut();
     for (const recipient of [sent, chosen]) await pdf('standby').resendNotice(pairOf(recipient), by());
@@ -228,7 +229,8 @@ describe('PDF passwords without a majority', () => {
 
 describe('waiting messages without a majority', () => {
   it('are deleted on the other side too, and others stay', async () => {
-    const [deleted, other] = [quarantine(['voter', 'standby']), quarantine(['voter', 'standby'])];
+    const deleted = quarantine(['voter', 'standby']);
+    const other = quarantine(['voter', 'standby']);
     await cut();
     await queue('standby').act({ act: 'drop', id: deleted.id }, by());
     assert.deepEqual([deleted.isOn('standby'), deleted.isOn('voter')], [false, true]);
@@ -241,7 +243,8 @@ describe('waiting messages without a majority', () => {
   });
 
   it('raise an alert if the other side has delivered a deleted one', async () => {
-    const [delivered, deferred] = [quarantine(['standby']), quarantine(['standby'])];
+    const delivered = quarantine(['standby']);
+    const deferred = quarantine(['standby']);
     await cut();
     for (const { id } of [delivered, deferred]) await queue('standby').act({ act: 'drop', id }, by());
     const decided = { recipients: [{ recipient: OTTO, copies: [{ queueId: 'q', deliverTo: OTTO }] }] };
