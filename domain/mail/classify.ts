@@ -62,6 +62,8 @@ export interface ParticipantFacts {
   readonly senderUser: UserFacts;
   /** The marks of the conversation that the message belongs to. */
   readonly conversationMarks?: ConversationFlags;
+  /** The names of the subject commands that set or reset a recipient's password. */
+  readonly passwordCommands?: readonly string[];
   readonly recipients: readonly (EncryptionKeys & {
     readonly address: string;
     readonly isInternal: boolean;
@@ -90,7 +92,7 @@ export function classifyMessage(
   commands: Readonly<Record<string, readonly string[]>>,
 ): ClassifiedMail {
   const from = parseFrom(mail.entity.header.fields);
-  const properties = extractMessageProperties(mail.octets, mail.entity);
+  const properties = extractMessageProperties(mail.octets, mail.entity, participants.passwordCommands);
   // Ignore commands in a redirected message too, because its author is external.
   const acceptsCommands = mail.header.session.zone !== 'outside' && !wasForwarded(mail.entity.header);
   const commandWords = acceptsCommands ? properties.commandCandidates : [];

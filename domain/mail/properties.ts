@@ -36,13 +36,22 @@ export interface MessageProperties {
   readonly isFromList: boolean;
 }
 
-export function extractMessageProperties(octets: Octets, entity: MimeEntity): MessageProperties {
+export function extractMessageProperties(
+  octets: Octets,
+  entity: MimeEntity,
+  passwordCommands: readonly string[] = [],
+): MessageProperties {
   const { header } = entity;
   const subject = decodeSubjectLeniently(header);
   const kinds = new Set(findProtections(octets, entity).map((protection) => protection.kind));
   return {
     subject,
-    commandCandidates: withContextWords(findCommandCandidates(subject), subject, isReplyOrForward(header)),
+    commandCandidates: withContextWords(
+      findCommandCandidates(subject),
+      subject,
+      isReplyOrForward(header),
+      passwordCommands,
+    ),
     sizeBytes: octets.sizeBytes,
     attachments: collectAttachmentFacts(octets, entity),
     filesBytes: findSeparableFiles(entity).reduce((sum, file) => sum + estimateFileBytes(file), 0),

@@ -6,12 +6,14 @@ export const EXPIRY_COMMANDS = ['expires=', 'expire=', 'ablauf=', 'vervalt='];
 
 const RESET_COMMANDS = ['pdf-reset', 'webmail-reset'];
 
-/** The PDF policy can rename `pdf-password`, so any name with a word for "password" counts. */
+/** A sender who does not know the command's name may guess one with a word for "password". */
 const PASSWORD_NAME = /passw(?:or[dt]|d)|kennwort|wachtwoord|mot.de.passe/;
 
-export function impliesProtection(subject: string): boolean {
+/** `configuredNames` are the names that the policies give to the password and reset commands. */
+export function impliesProtection(subject: string, configuredNames: readonly string[]): boolean {
   return wordsInBraces(subject).some((word) => {
     const [name = '', value] = word.split(/ ?=/);
+    if (configuredNames.includes(name)) return true;
     if (value === undefined) return RESET_COMMANDS.includes(name);
     return EXPIRY_COMMANDS.includes(`${name}=`) || PASSWORD_NAME.test(name);
   });

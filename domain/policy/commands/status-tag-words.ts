@@ -39,10 +39,11 @@ export function withContextWords(
   words: readonly string[],
   subject: string,
   isReply: boolean,
+  passwordCommands: readonly string[] = [],
 ): readonly string[] {
   const all = [
     ...withTypedTag(words, subject, isReply),
-    ...(hasForeignKeyword(subject) || impliesProtection(subject) ? [FOREIGN_KEYWORD] : []),
+    ...(hasForeignKeyword(subject) || impliesProtection(subject, passwordCommands) ? [FOREIGN_KEYWORD] : []),
   ];
   // Any prefix counts, such as `Automatic reply:`, and a mail server or ticket system may have put its own tag first.
   const isInherited = words.length > 0 && /[:：]/.test(subject.slice(0, subject.lastIndexOf('[')));

@@ -338,6 +338,7 @@ function gatherPolicyFacts(
     draftFields: [...models.policy.drafts()].flatMap(listTestedFields),
     ...([...models.policy.drafts()].some(hasContentConditions) && { hasContentDraft: true }),
     pdfPolicy: models.pdf.policy,
+    passwordCommands: [...Object.values(models.pdf.policy.commands), models.webmail.policy.resetCommand],
     ...(models.webmail.hasServers() && { webmailReset: models.webmail.policy.resetCommand }),
     ...gatherSenderControlFacts(models, author.address),
     ...(provider && { numberRules: { defaultCountry, countries } }),

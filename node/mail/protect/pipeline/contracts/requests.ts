@@ -199,6 +199,8 @@ export interface FactsResponse {
   readonly pdfPolicy: PdfPolicy;
   /** The subject command that resets a webmail password; absent if there is no webmail server. */
   readonly webmailReset?: string;
+  /** The subject commands that set or reset a password, whether or not their feature is on. */
+  readonly passwordCommands: readonly string[];
   /** The webmail URL of the author's domain, if the policy lets senders manage their messages there. */
   readonly senderControlUrl?: string;
   /** For a mobile number in the subject; absent if there is no SMS provider. */

@@ -22,7 +22,7 @@ function outcome(
   isReply = false,
 ): string {
   const commands = commandFacts(
-    withContextWords(findCommandCandidates(subject), subject, isReply),
+    withContextWords(findCommandCandidates(subject), subject, isReply, ['pin', 'neu']),
     effectiveCommands(ruleSet.commands),
   );
   const { end, copies } = planWithConversation(
@@ -116,6 +116,8 @@ describe('the ready-made rule sets', () => {
       '{ Kennwort = x }',
       '{pdf-reset}',
       '{Webmail-Reset}',
+      '{pin=1234 5678}',
+      '{Neu}',
       '{expires=7}',
       '{Ablauf = 3 Tage}',
     ];
