@@ -67,7 +67,9 @@ export async function startSending(
   const { send, hostname } = settings;
   const shutdown = new ShutdownStack();
   const statistics = shutdown.add(openTlsStatistics(layout, now, log));
-  const dial = customDial ?? shutdown.add(createInternetDialler(context, now, statistics)).dial;
+  const isDemo = settings.tryOut;
+  const dialAnywhere = customDial ?? shutdown.add(createInternetDialler(context, now, statistics)).dial;
+  const dial: Dial = (spec, options) => dialAnywhere(spec, { ...options, isDemo });
   const openBox = openQueueKey(layout);
   await syncFolderEntries(layout.send); // The key must be durable before any message is sealed to it.
   for (const folder of [layout.queueCommands, layout.queueRequests])
@@ -144,7 +146,7 @@ export async function startSending(
     ...common,
     isHalted: () => runLevel() === 'stopped' || runner.hasBacklog(),
     // In demo mode, the mailer table leads to the demo mailbox, and no cloud route may override it.
-    router: webmail.wrapRouter(settings.tryOut ? mailerTable : cloudRoutes.wrapRouter(mailerTable)),
+    router: webmail.wrapRouter(isDemo ? mailerTable : cloudRoutes.wrapRouter(mailerTable)),
     openBox,
     queueFilePath,
     destination: { dial, connectionSettings, connectionsMax, findProvider, recordSession, now, log },
@@ -165,7 +167,7 @@ export async function startSending(
     layout,
     now,
     log,
-    dial: dialHost,
+    dial: (host, port, options) => dialHost(host, port, { ...options, isDemo }),
     onReachable: retryWebmail,
     gateway: settings.node,
   });

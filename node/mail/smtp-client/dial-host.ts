@@ -50,6 +50,8 @@ export interface DialOptions {
   readonly excludedServers: readonly string[];
   /** By default, the system chooses. */
   readonly source?: SourceAddressOptions | undefined;
+  /** Only this machine may be contacted. */
+  readonly isDemo?: boolean;
 }
 
 export type HostResolver = (host: string) => Promise<string[]>;
@@ -79,6 +81,12 @@ export async function dialHost(
   }
   if (addresses.length === 0)
     throw dialError('4.4.4', new Error('send.ipVersions excludes all its addresses'));
+  if (options.isDemo) {
+    const ownAddresses = listOwnAddresses();
+    addresses = addresses.filter((address) => isLoopback(address) || ownAddresses.includes(address));
+    if (addresses.length === 0)
+      throw dialError('4.4.1', new Error('other machines are not contacted in demo mode'));
+  }
   let lastError = dialError('4.4.1', new Error('no address is left to try'));
   for (const address of addresses) {
     const server = formatServer({ address, port });

@@ -4,7 +4,7 @@ import { afterEach, describe, it } from 'node:test';
 import { createRouter } from '#node/mail/routing/mailer-table.ts';
 import { createDial, type Dial } from '#node/mail/send/connections/dial.ts';
 import type { OwnHost } from '#node/mail/send/connections/mx-records.ts';
-import { DialError, type SourceAddressOptions } from '#node/mail/smtp-client/dial-host.ts';
+import { DialError, dialHost, type SourceAddressOptions } from '#node/mail/smtp-client/dial-host.ts';
 import type { StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import { type NextHop, nextHop } from '#test/support/node/mail/send/next-hop.ts';
 import { soon } from '#test/support/node/mail/send/running-send.ts';
@@ -64,6 +64,16 @@ async function refusalOf(domain: string, records: Records, port: number, wanted:
 }
 
 const mx = (...hosts: [string, number][]) => hosts.map(([exchange, priority]) => ({ exchange, priority }));
+
+describe('in demo mode', () => {
+  it('connects to this machine only', async () => {
+    const { port } = await ownHop();
+    // The other address is also excluded, so that it is not contacted if the guard fails.
+    const options = { connectTimeoutMs: 3000, excludedServers: [`[192.0.2.80]:${port}`], isDemo: true };
+    (await dialHost(HERE, port, options)).socket.destroy();
+    await assert.rejects(dialHost('192.0.2.80', port, options), /not contacted in demo mode/);
+  });
+});
 
 describe('without a row in the mailer table', () => {
   it('the best reachable MX is used, and never one that is to be avoided', async () => {
