@@ -61,26 +61,33 @@ describe('Sealgate as a Postfix content filter', () => {
     const files = filesBelow('Sealgate as a content filter');
     const back = await freePort();
     const { send: sending } = parse(files['sealgate.yaml'] ?? '') as { send: { routes: { port: number }[] } };
-    gateway = await runGateway({ send: { routes: sending.routes.map((row) => ({ ...row, port: back })) } });
     partner = await nextHop();
+    const routes = [
+      ...sending.routes.map((row) => ({ ...row, domain: 'postfix.example', port: back })),
+      { domain: 'partner.example', host: '127.0.0.1', port: partner.port, tls: 'none' },
+    ];
+    gateway = await runGateway({ send: { routes } });
     front = await freePort();
     submission = await freePort();
     submissionTls = await freePort();
     const { tlsCertificate, tlsKey } = selfSigned(gateway.folder);
     const services = (files['master.cf'] ?? '')
       .replace(/^25 (.*\n)/m, `127.0.0.1:${front} $1${files['port-25']?.replace('192.0.2.17', TRUSTED_HOST)}`)
-      .replace(/^587 /m, `127.0.0.1:${submission} `)
-      .replace(/^465 /m, `127.0.0.1:${submissionTls} `)
       .replaceAll('10026', String(back))
       .replaceAll(':2526', `:${gateway.outsidePort}`)
       .replaceAll(':2525', `:${gateway.insidePort}`);
     server = await postfix(
       [
-        `transport_maps = inline:{ { partner.example = smtp:[127.0.0.1]:${partner.port} } }`,
+        ...linesOf(files['main.cf']?.replace(':2525', `:${gateway.insidePort}`)),
+        'virtual_alias_maps = inline:{ { team@postfix.example = member@partner.example } }',
         `smtpd_tls_chain_files = ${tlsKey} ${tlsCertificate}`,
         ...backSoon,
       ],
-      linesOf(services),
+      [
+        ...linesOf(services),
+        `127.0.0.1:${submission} inet n - n - - smtpd`,
+        `127.0.0.1:${submissionTls} inet n - n - - smtpd -o smtpd_tls_wrappermode=yes`,
+      ],
     );
     await passOn(gateway);
     await addOurDomain(gateway, 'postfix.example');
@@ -141,6 +148,18 @@ describe('Sealgate as a Postfix content filter', () => {
     }
   });
 
+  it('sees mail that an alias redirects to another domain as outgoing', async () => {
+    await send(submission, 'bob@postfix.example', 'team@postfix.example', 'from-colleague');
+    await send(front, 'eve@partner.example', 'team@postfix.example', 'from-outside');
+    for (const [word, expected] of Object.entries({ 'from-colleague': 1, 'from-outside': 2 })) {
+      await arrives(partner, word);
+      const copies = partner.mails
+        .map(({ raw }) => String(raw))
+        .filter((mail) => mail.includes(`Subject: ${word}`));
+      assert.deepEqual(copies.map(passes), [expected], word);
+    }
+  });
+
   it('loses and duplicates nothing when either side is down for a while', async () => {
     await gateway.stop();
     await send(submission, 'bob@postfix.example', 'eve@partner.example', 'gateway-away');
@@ -148,19 +167,23 @@ describe('Sealgate as a Postfix content filter', () => {
     await arrives(partner, 'gateway-away');
 
     server.halt();
-    await send(gateway.insidePort, 'bob@postfix.example', 'eve@partner.example', 'postfix-away');
+    await send(gateway.outsidePort, 'eve@partner.example', 'bob@postfix.example', 'postfix-away');
     const waiting = async (): Promise<boolean> =>
       (await gateway.admin.query<QueueRow[]>('queue.list')).some((row) => !row.isUnprocessed);
     await until(waiting, WAIT_MS, () => gateway.output());
     server.goOn();
     await gateway.admin.mutate('queue.actOnDomain', {
       act: 'retry',
-      domain: 'partner.example',
+      domain: 'postfix.example',
       reason: 'back',
     });
-    await arrives(partner, 'postfix-away');
-    for (const word of ['gateway-away', 'postfix-away'])
-      assert.equal(partner.mails.filter(({ raw }) => raw.includes(`Subject: ${word}`)).length, 1);
+    await until(
+      () => delivered('postfix-away').length > 0,
+      WAIT_MS,
+      () => gateway.output(),
+    );
+    assert.equal(delivered('postfix-away').length, 1);
+    assert.equal(partner.mails.filter(({ raw }) => raw.includes('Subject: gateway-away')).length, 1);
   });
 });
 
