@@ -116,11 +116,11 @@ describe('Sealgate as a Postfix content filter', () => {
     for (const { raw } of partner.mails.filter(({ raw }) => /Subject: (?:outgoing|bounce)/.test(String(raw))))
       assert.equal(passes(raw.toString()), 1);
     const commands = partner.lines.join('\n');
-    assert.match(commands, /MAIL FROM:<bob@postfix\.example>.* ENVID=e-outgoing RET=HDRS/);
+    assert.match(commands, /MAIL FROM:<bob@postfix\.example>.* RET=HDRS ENVID=e-outgoing/);
     assert.match(commands, /MAIL FROM:<>.* ENVID=e-bounce/);
     assert.match(
       commands,
-      /RCPT TO:<eve@partner\.example> .*ORCPT=rfc822;first@o\.example NOTIFY=SUCCESS,FAILURE/,
+      /RCPT TO:<eve@partner\.example> NOTIFY=SUCCESS,FAILURE ORCPT=rfc822;first@o\.example/,
     );
   });
 
