@@ -149,7 +149,12 @@ export const sharedSettingsDecider: Decider<
     }
   },
   schemas: { SettingsSharingEnabled: 1, SharedSettingsChanged: 2, SharedSettingsRolledBack: 1 },
-  // Earlier releases reject shared settings that include `webmail`.
+  // Earlier releases reject shared settings that include `webmail`, or a proxy with a user.
   minSchemaVersion: (event) =>
-    event.type === 'SharedSettingsChanged' && event.entries.some(({ name }) => name === 'webmail') ? 2 : 1,
+    event.type === 'SharedSettingsChanged' &&
+    event.entries.some(
+      ({ name, after }) => name === 'webmail' || (name === 'fetch.proxy' && /\buser\b/.test(after)),
+    )
+      ? 2
+      : 1,
 };

@@ -91,7 +91,9 @@ export function* listDataFiles(layout: Layout): Generator<string> {
   yield `${webmailRowsFolder(layout)}/`; // Before its files: webmail recovers a file without a row, but not the reverse.
   yield* walkFiles(layout.root, new Set([...excluded, ...messageFolders(), ...markerFolders]));
   // After a restore, other processes need these before `web` has started.
-  yield* [layout.sharedSettings, layout.tlsRoots].filter((path) => existsSync(path));
+  yield* [layout.sharedSettings, layout.tlsRoots, layout.sendCas, layout.fetchCas].filter((path) =>
+    existsSync(path),
+  );
   yield* historyFolders(layout).map((folder) => `${folder}/`);
 }
 

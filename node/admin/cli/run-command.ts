@@ -7,6 +7,7 @@ import { dataLayout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { readPasswordFile, TextFileError } from '#node/platform/config/read-text-file.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
+import { followSharedSecrets } from '#node/platform/levels/shared-secrets.ts';
 import { followTlsRoots } from '#node/platform/levels/tls-roots.ts';
 import { type Command, type CommandContext, UsageError } from './core/command.ts';
 import { failureMessage } from './core/errors.ts';
@@ -29,6 +30,9 @@ export async function runCommand(name: string, command: Command, argv: readonly 
       : loadSettings(globals.config, globals.data);
     const layout = dataLayout(settings.data);
     followTlsRoots(layout, { error: () => console.error(`Warning: cannot read ${layout.tlsRoots}`) });
+    followSharedSecrets(layout, {
+      error: () => console.error(`Warning: cannot read the CAs in ${layout.levels}`),
+    });
     if (globals.at !== undefined && !command.supportsAt)
       throw new UsageError(
         '--at is not supported: this command makes a change, or shows data that is not in the event log',

@@ -20,6 +20,7 @@ import {
 } from '#node/admin/features/system/network/network-service.ts';
 import type { ServerCertificates } from '#node/admin/features/system/server-certificates/server-certificates.ts';
 import { pollFileEdits } from '#node/admin/features/system/settings/file-edits.ts';
+import { createSecretSharing } from '#node/admin/features/system/settings/share-secrets.ts';
 import type { Upgrades } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import { createDirectorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
 import { findErasedPlaceholder, resumeErasures } from '#node/admin/features/users/erasure/erasure-service.ts';
@@ -61,6 +62,7 @@ export function createAdminJobs(
     { name: 'install shared certificates', ...FREQUENT_JOB, run: tls.installShared },
     { name: 'install host certificates', ...FREQUENT_JOB, run: tls.installHosts },
     { name: 'install the TLS roots', ...FREQUENT_JOB, run: createTlsRootsPublisher(deps) },
+    { name: 'share passwords and CA files', ...FREQUENT_JOB, run: createSecretSharing(deps) },
     { name: 'continue the upgrade', ...FREQUENT_JOB, run: upgrades.poll },
     {
       name: 'publish scheduled rule sets',

@@ -7,6 +7,7 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { isWebmailOnly } from '#node/platform/config/webmail-only.ts';
 import { followLogLevel } from '#node/platform/levels/log-level.ts';
+import { followSharedSecrets } from '#node/platform/levels/shared-secrets.ts';
 import { followTlsRoots } from '#node/platform/levels/tls-roots.ts';
 import { releaseMemoryWhenIdle, STARTUP_CHECK_INTERVALS_MS } from '#node/platform/runtime/idle-memory.ts';
 import { createProcessLog, writeLogLine } from '#node/platform/runtime/log.ts';
@@ -45,6 +46,7 @@ function createContext(command: string, settings: Settings): ProcessContext {
   const context = { settings, layout: dataLayout(settings.data), log };
   followLogLevel(context);
   followTlsRoots(context.layout, log);
+  followSharedSecrets(context.layout, log);
   return context;
 }
 

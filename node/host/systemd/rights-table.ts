@@ -157,8 +157,10 @@ function processFolderPermissions(layout: Layout): FolderPermissions[] {
     { path: layout.keys, write: ['keys'] },
     { path: layout.hsm, write: ['hsm'] },
     { path: layout.send, write: ['send'], list: ['start'] },
-    // The supervisor reports a shared route whose password is missing.
+    // The supervisor reports a shared route or a proxy whose password is missing.
     { path: layout.routePasswords, write: ['web'], read: ['send'], traverse: ['start'] },
+    { path: layout.proxyPasswords, write: ['web'], read: ['fetch', 'send'], traverse: ['start'] },
+    { path: layout.scannerPasswords, write: ['web'], read: ['fetch'] },
     { path: layout.unpackedBackup, write: ['backup'] },
     { path: dirname(layout.modelTexts), write: ['protect', 'web'], skipBackup: true },
     {

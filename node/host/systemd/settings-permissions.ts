@@ -30,7 +30,7 @@ const READERS: Readonly<Record<string, readonly Principal[]>> = {
   statusKeyFile: ['keys', 'backup'],
   cluster: ['ledger', 'backup'],
   validate: ['validate'],
-  scan: ['fetch', 'backup'],
+  scan: ['fetch', 'web', 'backup'],
   logs: ['start', 'web', 'backup'],
   extensions: ['start', 'protect', 'web', 'backup'],
   send: ['send', 'web', 'backup'],

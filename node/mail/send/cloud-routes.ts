@@ -16,7 +16,6 @@ import {
   MODERN_TLS,
   type SmtpTlsOptions,
 } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { type CloudFile, type CloudRoute, routeDigest } from '#node/storage/queue/cloud-file.ts';
@@ -100,9 +99,8 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
   function getTlsOptions(certificate: CloudRoute['identity'], key: string): SmtpTlsOptions {
     const cached = tlsOptionsCache.get(key);
     if (cached) return cached;
-    const extraCas = caFile === null ? [] : [readPemFile(caFile)];
     const clientCertificate = certificate ? { cert: certificate.certificate, key: certificate.key } : {};
-    const result = createSmtpTlsOptions(extraCas, { ...MODERN_TLS, ...clientCertificate });
+    const result = createSmtpTlsOptions(caFile, { ...MODERN_TLS, ...clientCertificate });
     tlsOptionsCache.set(key, result);
     return result;
   }

@@ -16,6 +16,7 @@ export function sendPermissions(settings: Settings, layout: Layout): string[] {
       `${layout.routePasswords}/*`,
       settings.send.tlsCaFile,
       settings.fetch.proxy?.passwordFile, // For MTA-STS policies.
+      `${layout.proxyPasswords}/*`,
       settings.fetch.tlsCaFile,
       layout.spoolPolicy,
       layout.spoolPublicKey,

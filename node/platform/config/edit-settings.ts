@@ -11,6 +11,7 @@ import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { applyYamlChanges, type EntryChange } from './apply-yaml-changes.ts';
+import { isMissingRoutePassword } from './ignored-entries.ts';
 import { parseSettingsText, readSettingsText } from './load-settings.ts';
 import type { Settings } from './settings.ts';
 import { SettingsError } from './settings-error.ts';
@@ -73,7 +74,9 @@ export function draftSettings(
 export function rejectNewFindings(before: Settings, after: Settings): void {
   const listFindings = ({ ignored = [], warnings = [] }: Settings) => [...ignored, ...warnings];
   const known = new Set(listFindings(before).map(({ problem }) => problem));
-  const newFindings = listFindings(after).filter(({ problem }) => !known.has(problem));
+  const newFindings = listFindings(after).filter(
+    (finding) => !known.has(finding.problem) && !isMissingRoutePassword(finding),
+  );
   if (newFindings.length > 0)
     throw new SettingsError(newFindings.map((finding) => `${finding.place}: ${finding.problem}`).join('\n'));
 }

@@ -31,6 +31,7 @@ const withoutBackup = (row: FileFate): FileFate => ({ ...row, skipBackup: true }
 
 const MIXED: FileFate = { fate: 'mixed', reason: 'Its entries have different fates' };
 const PUBLISHED = derived('Published for a process that cannot read the log');
+const SHARED_SECRET = derived('Sealed in the vault');
 const RUNTIME = withoutBackup(machine('Describes the running processes'));
 const OWN_CERTIFICATE = machine("A key for this host's name, certified automatically by the built-in CA");
 const MESSAGES = replicated('Another gateway has a copy of each message until it is delivered');
@@ -54,7 +55,12 @@ const LAYOUT_FATES: Readonly<Record<LayoutPath, FileFate>> = {
   levels: withoutBackup(MIXED),
   sharedSettings: PUBLISHED,
   tlsRoots: PUBLISHED,
-  routePasswords: derived('Sealed in the vault'),
+  sendCas: SHARED_SECRET,
+  fetchCas: SHARED_SECRET,
+  routePasswords: SHARED_SECRET,
+  proxyPasswords: SHARED_SECRET,
+  scannerPasswords: SHARED_SECRET,
+  secretVersions: machine('Which versions of the shared secrets this gateway has'),
   serverCertificates: machine("For this host's own name. `config compare` reports a gateway that lacks one"),
 
   ledger: MIXED,

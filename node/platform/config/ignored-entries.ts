@@ -2,12 +2,12 @@
  * Finds entries in `sealgate.yaml` that pass the schema but cannot have any effect. The gateway reports them and starts
  * anyway, so that a file that once worked cannot block an upgrade.
  */
-import { stringify } from 'yaml';
 import { splitAddressInput } from '#domain/formats/address/address-input.ts';
 import { isProxyRange, isRange, parseNextHop, parseRouteDomain } from './address-syntax.ts';
-import { passwordTarget } from './merge-shared.ts';
-import { hasStoredPassword } from './route-passwords.ts';
+import { dataLayout } from './layout.ts';
+import { hasStoredPassword, withStoredPasswords } from './route-passwords.ts';
 import type { IgnoredSetting, Settings } from './settings.ts';
+import { mayExist, storedProxyPasswordFile } from './stored-secrets.ts';
 
 type Route = Settings['send']['routes'][number];
 type Path = readonly (string | number)[];
@@ -17,11 +17,11 @@ const DOMAIN_SYNTAX_HINT =
   'write example.org, .example.org for its subdomains, an address, or "*" for all others';
 const INVALID_RANGE_MESSAGE = 'is not an IP address or a range such as 192.0.2.0/24';
 
-/** `rawValueAt` returns the file's raw value at a path. */
+/** `rawValueAt` returns the file's raw value at a path. `data` is the absolute path of the data folder. */
 export function withoutIgnored(
   settings: Settings,
   rawValueAt: (path: Path) => unknown,
-  hasPassword: (route: Route) => boolean,
+  data: string,
   report: Report,
 ): Settings {
   const { send, web, portal, publish, webmail, fetch } = settings;
@@ -33,6 +33,7 @@ export function withoutIgnored(
       report(index < 0 ? path : [...path, index], `'${text}' ${INVALID_RANGE_MESSAGE}`);
       return false;
     });
+  if (lacksProxyPassword(data, fetch)) report(['fetch', 'proxy', 'user'], NO_PROXY_PASSWORD);
   return {
     ...settings,
     send: {
@@ -41,7 +42,7 @@ export function withoutIgnored(
         const path = ['send', 'routes', i];
         const hasPort = rawValueAt([...path, 'port']) !== undefined;
         const needsPassword = route.user !== undefined && !route.passwordFile;
-        if (settings.shared?.includes('send.routes') && needsPassword && !hasPassword(route))
+        if (settings.shared?.includes('send.routes') && needsPassword && !hasStoredPassword(data, route))
           report([...path, 'user'], missingPasswordMessage(route));
         if (route.name !== undefined && send.routes.findIndex(({ name }) => name === route.name) < i)
           report([...path, 'name'], `an earlier route is also named '${route.name}'`);
@@ -69,23 +70,36 @@ export function withoutIgnored(
   };
 }
 
-const NO_PASSWORD = 'this gateway has no password for the route';
+const NO_ROUTE_PASSWORD = 'this gateway has no password for the route';
+const NO_PROXY_PASSWORD = 'this gateway has no password for the proxy, so requests fail: add passwordFile';
 
-/** The ignored entries as of now. Entering a route's password takes effect without a restart. */
-export function listIgnoredSettings({ data, send, ignored = [] }: Settings): readonly IgnoredSetting[] {
-  const isMissing = send.routes.some(
-    (route) => route.user !== undefined && !route.passwordFile && !hasStoredPassword(data, route),
-  );
-  return isMissing ? ignored : ignored.filter(({ problem }) => !problem.startsWith(NO_PASSWORD));
+function lacksProxyPassword(data: string, { proxy }: Settings['fetch']): boolean {
+  if (proxy?.user === undefined || proxy.passwordFile !== undefined) return false;
+  return !mayExist(storedProxyPasswordFile(dataLayout(data), proxy));
 }
 
-function missingPasswordMessage(route: Route): string {
-  const row = stringify(
-    { ...passwordTarget(route), passwordFile: 'FILE' },
-    { collectionStyle: 'flow', lineWidth: 0 },
-  );
-  return `${NO_PASSWORD}, so its mail stays in the queue: add ${row.trim()} to send.credentials in sealgate.yaml, or enter the password in the admin UI`;
+/** This does not make a change invalid, since the password can be entered afterwards. */
+export const isMissingRoutePassword = ({ problem }: IgnoredSetting): boolean =>
+  problem.startsWith(NO_ROUTE_PASSWORD);
+
+/** The ignored entries as of now. A password takes effect without a restart. */
+export function listIgnoredSettings(settings: Settings): readonly IgnoredSetting[] {
+  const { data, fetch, ignored = [] } = settings;
+  const isCurrent = (entry: IgnoredSetting): boolean =>
+    entry.problem === NO_PROXY_PASSWORD ? lacksProxyPassword(data, fetch) : !isMissingRoutePassword(entry);
+  return [...ignored.filter(isCurrent), ...listMissingRoutePasswords(settings)];
 }
+
+const listMissingRoutePasswords = (settings: Settings): IgnoredSetting[] =>
+  withStoredPasswords(settings)
+    .filter(({ user, passwordFile = '' }) => user !== undefined && !mayExist(passwordFile))
+    .map((route) => ({
+      place: `send.routes (${route.name ?? route.domain})`,
+      problem: missingPasswordMessage(route),
+    }));
+
+const missingPasswordMessage = ({ user, host, port }: Route): string =>
+  `${NO_ROUTE_PASSWORD} (${user} at ${host}:${port}), so its mail stays in the queue: enter it in the admin UI, or with sealgate routes set-password`;
 
 /** `domain: a.example, b.example` expands to two routes. */
 function expandRoute(route: Route, path: Path, report: Report): Route[] {

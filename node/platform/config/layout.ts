@@ -27,8 +27,17 @@ function buildPaths(root: string) {
     tlsRoots: path('levels', 'tls-roots.json'),
     /** Uploaded and ACME certificates with their keys. Written by `web`; each server reads its own. */
     serverCertificates: path('tls'),
-    /** The passwords of routes that operators have entered. Written by `web`, read by `send`. */
+    /** The cluster's `send.tlsCaFile` and `fetch.tlsCaFile` (stored-secrets.ts). Written by `web`, read by all. */
+    sendCas: path('levels', 'send-cas.pem'),
+    fetchCas: path('levels', 'fetch-cas.pem'),
+    /** The passwords of routes. Written by `web`, read by `send`. */
     routePasswords: path('route-passwords'),
+    /** The passwords of forward proxies. Written by `web`, read by `fetch` and `send`. */
+    proxyPasswords: path('proxy-passwords'),
+    /** The passwords of virus scanners. Written by `web`, read by `fetch`. */
+    scannerPasswords: path('scanner-passwords'),
+    /** When each of those CA files and passwords was last changed. Only `web`. */
+    secretVersions: path('web', 'secret-versions.json'),
     /** The event log and vault (LevelDB), the head file, and this gateway's signing key. Only `ledger`. */
     ledger: path('ledger'),
     ledgerSocket: path('run', 'ledger.sock'),

@@ -18,7 +18,6 @@ import { findOpenRelay } from './open-relay-guard.ts';
 import { readConfigText } from './read-config-text.ts';
 import { TextFileError } from './read-text-file.ts';
 import { readYaml } from './read-yaml.ts';
-import { hasStoredPassword } from './route-passwords.ts';
 import { type IgnoredSetting, type Settings, settingsSchema } from './settings.ts';
 import { SettingsError } from './settings-error.ts';
 import { listPaths, withAbsolutePaths } from './settings-files.ts';
@@ -97,7 +96,7 @@ function parseSettings(
     const settings = withoutIgnored(
       withCredentials({ ...parsed.data, ...(shared.length > 0 && { shared }) }),
       (path) => valueAt(merged, path),
-      (route) => hasStoredPassword(data, route),
+      data,
       (path, problem) => {
         ignored.push({ place: formatLocation(path), problem });
       },

@@ -26,6 +26,7 @@ export const proxySettings = z
       .string()
       .regex(/^[^:]+$/, 'a user name without a colon')
       .optional(),
+    /** A gateway of a cluster can do without it if another has the file. */
     passwordFile: filePath.optional(),
     /** A resolver (RFC 8484), reached through the proxy, for names that this machine cannot resolve. */
     dnsOverHttps: z.url({ protocol: /^https$/, error: 'an address that begins with https://' }).optional(),
@@ -44,7 +45,7 @@ export const proxySettings = z
       )
       .default([]),
   })
-  .refine(({ user, passwordFile }) => (user === undefined) === (passwordFile === undefined), {
+  .refine(({ user, passwordFile }) => user !== undefined || passwordFile === undefined, {
     path: ['user'],
     error: 'user and passwordFile are needed together',
   });

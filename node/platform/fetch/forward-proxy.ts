@@ -10,7 +10,9 @@ import { connect, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
+import { storedProxyPasswordFile } from '#node/platform/config/stored-secrets.ts';
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
+import { findPasswordFile } from '#node/platform/levels/shared-secrets.ts';
 import { connectTls } from './connect-tls.ts';
 import type { ProxyChoice } from './proxy-guard.ts';
 import { IdleTimeoutError } from './run-with-timeout.ts';
@@ -37,8 +39,13 @@ export interface ProxyOptions extends Pick<ProxyChoice, 'unresolved'> {
 }
 
 /** The file is read for each request, so that a new password needs no restart. */
-export function proxyCredentials({ user, passwordFile }: ProxySettings): Record<string, string> {
-  if (passwordFile === undefined) return {};
+export function proxyCredentials(proxy: ProxySettings): Record<string, string> {
+  const { user } = proxy;
+  if (user === undefined) return {};
+  const passwordFile = findPasswordFile(proxy.passwordFile, (layout) =>
+    storedProxyPasswordFile(layout, proxy),
+  );
+  if (passwordFile === undefined) throw new ProxyError(`this gateway has no proxy password for ${user}`);
   try {
     const userAndPassword = Buffer.from(`${user}:${readPasswordFile(passwordFile)}`);
     return { 'proxy-authorization': `Basic ${userAndPassword.toString('base64')}` };

@@ -10,6 +10,7 @@ import { connect, type Socket } from 'node:net';
 import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
 import { readCaFile } from '#node/platform/config/read-text-file.ts';
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
+import { sharedCas } from '#node/platform/levels/shared-secrets.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import {
   type AddressFilter,
@@ -129,6 +130,10 @@ export async function sendHttp(request: HttpRequest, route: HttpRoute): Promise<
   throw new Error(`more than ${REDIRECTS_MAX} redirects`);
 }
 
+/** The CAs of `fetch.tlsCaFile`, or else the cluster's. */
+export const readExtraCas = (tlsCaFile: string | undefined): readonly string[] =>
+  tlsCaFile ? [readCaFile(tlsCaFile)] : sharedCas('fetchCas');
+
 async function sendOnce(request: HttpRequest, route: HttpRoute): Promise<IncomingMessage> {
   const { url, identity, idleTimeoutMs, signal } = request;
   const { isAllowed, proxy, tlsCaFile } = route;
@@ -137,7 +142,7 @@ async function sendOnce(request: HttpRequest, route: HttpRoute): Promise<Incomin
   if (url.username || url.password) throw new BlockedAddressError('credentials in the address');
   const host = url.hostname.replace(/^\[|\]$/g, '');
   assertAllowedLiteral(host, isAllowed);
-  const extraCas = tlsCaFile && (isSecure || proxy?.url.startsWith('https:')) ? [readCaFile(tlsCaFile)] : [];
+  const extraCas = isSecure || proxy?.url.startsWith('https:') ? readExtraCas(tlsCaFile) : [];
   const trust = {
     exclusiveCas: request.trust,
     extraCas: request.extraTrust ? [...extraCas, request.extraTrust] : extraCas,

@@ -1,6 +1,5 @@
 /** The `fetch` process, the only one that connects to untrusted addresses. It holds no keys. */
 
-import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { positive } from '#node/platform/config/setting-schemas.ts';
@@ -15,6 +14,7 @@ import { getFromDirectory, modifyDirectory, searchDirectory } from './directory.
 import { queryDns, querySystemTxt, TXT_RECORD_TYPE } from './dns-query.ts';
 import { createDnsRecordLookup } from './dns-records.ts';
 import { guardedExchange, guardedGet, guardedPost } from './guarded-request.ts';
+import { readExtraCas } from './http-client.ts';
 import { type DnsResult, type ExchangeResult, type FetchPort, REDIRECTS, type SecureResult } from './port.ts';
 import { createRetryAfterGate } from './retry-after.ts';
 import type { ScanCalls } from './scanners/port.ts';
@@ -178,9 +178,8 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
 async function startScanners({ scan, fetch }: Settings, log: Log) {
   if (scan.scanners.length === 0) return null;
   const { serveScanners } = await import('./scanners/scanners.ts');
-  const extraCas = fetch.tlsCaFile === undefined ? [] : [readFileSync(fetch.tlsCaFile, 'utf8')];
   const { calls, check } = serveScanners(scan.scanners, (host, port) =>
-    connectTls({ port, ...buildTlsOptions(host, { extraCas }) }),
+    connectTls({ port, ...buildTlsOptions(host, { extraCas: readExtraCas(fetch.tlsCaFile) }) }),
   );
   const jobs = startJobs(log, [
     { name: 'check scanners', intervalMs: SCANNER_CHECK_MS, run: check, runAtStart: true },

@@ -149,7 +149,7 @@ export const commands: Commands = {
   'config share': command({
     summary: "Move this gateway's settings from sealgate.yaml into the cluster's event log",
     details:
-      "Run it on each gateway. Values that the cluster already has are removed from the file. Files, passwords and this machine's addresses stay there.",
+      "Run it on each gateway. Values that the cluster already has are removed from the file. File names and this machine's addresses stay there.",
     options: {
       differing: option(
         oneOf(['gateway', 'site', 'cluster'], 'SCOPE'),
@@ -191,12 +191,13 @@ export const commands: Commands = {
       print(
         comparison,
         gateways.map(describeGateway),
-        differences.map(
-          ({ name, groups }) => `${name} differs: ${groups.map((group) => group.join(', ')).join(' / ')}`,
-        ),
+        differences.map(({ name, groups, missingOn }) => [
+          groups.length > 1 && `${name} differs: ${groups.map((group) => group.join(', ')).join(' / ')}`,
+          missingOn !== undefined && `${name} is missing on ${missingOn.join(', ')}`,
+        ]),
         differences.length === 0
           ? isComplete && 'No differences found.'
-          : "Run on each gateway: sealgate config share --dry-run\nFiles and this machine's addresses are not shared: set them in each sealgate.yaml.",
+          : "Run on each gateway: sealgate config share --dry-run\nEnter a route's password with: sealgate routes set-password\nSet other files and this machine's addresses in each sealgate.yaml.",
       );
       return isComplete && differences.length === 0;
     },
@@ -252,6 +253,7 @@ async function changeSetting(
       changes,
       describeSettingsOutcome(outcome),
       overridden.map(describeOverride),
+      await describeMissingPasswords(api, entry.name),
     );
     return outcome.kind !== 'put-back' && isEffective;
   }
@@ -266,8 +268,22 @@ async function changeSetting(
       const override = overridden.find((item) => item.gateway === gateway.name);
       return override && gateway.state === 'applied' ? describeOverride(override) : describeGateway(gateway);
     }),
+    await describeMissingPasswords(api, entry.name),
   );
   return isEffective && gateways.every(isSettled);
+}
+
+/** A route may be added before its password. */
+async function describeMissingPasswords(api: CommandContext['api'], setting: string): Promise<Lines> {
+  if (setting !== 'send.routes') return null;
+  // The change has been made, so it must be reported even if this call fails.
+  const comparison = await api.settings.compare.query().catch(() => null);
+  return (comparison?.differences ?? []).map(
+    ({ name, missingOn }) =>
+      name.startsWith(setting) &&
+      missingOn !== undefined &&
+      `warning: ${name} is missing on ${missingOn.join(', ')}. Its mail stays in the queue until you run: sealgate routes set-password`,
+  );
 }
 
 /** The gateway reads these files on each use, so it would start without them. */

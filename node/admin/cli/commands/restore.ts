@@ -131,7 +131,7 @@ function parseProxy({
 }: SourceInput): ProxySettings | undefined {
   if (url === undefined && user === undefined && proxyPasswordFile === undefined) return undefined;
   const result = proxySettings.safeParse({ url, user, passwordFile: proxyPasswordFile });
-  if (result.success) return result.data;
+  if (result.success && (user === undefined || proxyPasswordFile !== undefined)) return result.data;
   throw new UsageError(
     '--proxy takes an address such as http://proxy.example.org:3128; give credentials with both --proxy-user and --proxy-password-file',
   );

@@ -7,17 +7,20 @@ import type { Output } from '#node/admin/client/api.ts';
 import { explainRoute, type RouteExplanation } from '#node/mail/routing/explain-route.ts';
 import { findNamedRoute } from '#node/mail/routing/mailer-table.ts';
 import { parseRouteDomain } from '#node/platform/config/address-syntax.ts';
+import { routeSettings } from '#node/platform/config/send-settings.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
 import {
   arg,
   type Commands,
   command,
   option,
+  optionalArg,
   optionalReason,
   required,
   UsageError,
 } from '../core/command.ts';
 import { type Columns, type Lines, plural, singleLines, table } from '../core/output.ts';
-import { integer, passwordFile } from '../core/values.ts';
+import { integer, oneOf, passwordFile } from '../core/values.ts';
 
 const DNS_TIMEOUT_MS = 3000;
 
@@ -69,31 +72,31 @@ export const commands: Commands = {
   'routes set-password': command({
     summary: 'Store the SMTP AUTH password of a route on every gateway',
     details:
-      'DOMAIN may also be the name of a route. The route must have a user and no passwordFile. The password applies to the next connection.',
-    args: { domain: arg('DOMAIN') },
+      'DOMAIN may also be the name of a route, which must have a user and no passwordFile. For a route that does not exist yet, give its --host, --user, --port and --tls instead. The password is used only with exactly these values, and applies to the next connection.',
+    args: { domain: optionalArg('DOMAIN') },
     options: {
       passwordFile: required(passwordFile, 'File that contains the password'),
+      host: option('HOST', 'The server of a route that does not exist yet'),
+      user: option('NAME', 'Its user'),
+      port: option(integer(1, 65_535), 'Its port (default: 25)'),
+      tls: option(
+        oneOf(routeSettings.shape.tls.unwrap().options, 'MODE'),
+        'Its TLS mode (default: opportunistic)',
+      ),
       reason: optionalReason,
     },
-    async run({ api, settings, print }, { domain, passwordFile: password, reason }) {
-      const { routes } = settings.send;
-      const route =
-        routes.find((row) => row.domain === parseRouteDomain(domain)) ?? findNamedRoute(routes, domain);
-      if (route?.user === undefined) throw new UsageError(`there is no route for ${domain} that has a user`);
-      if (route.passwordFile)
-        throw new UsageError(`this route reads its password from ${route.passwordFile}`);
-      const { host, otherHosts, port, tls, user } = route;
-      const result = await api.settings.setRoutePassword.mutate({
-        host,
-        otherHosts,
-        port,
-        tls,
-        user,
-        password,
-        reason,
-      });
+    async run({ api, settings, print }, { domain, passwordFile: password, reason, ...server }) {
+      const target = Object.values(server).some((value) => value !== undefined)
+        ? requireServer(server)
+        : findPasswordTarget(settings, domain);
+      const result = await api.settings.setRoutePassword.mutate({ ...target, password, reason });
       const missing = result.missingOn.join(', ');
-      print(result, missing === '' ? 'stored' : `stored, but not on ${missing}: try again later`);
+      print(
+        result,
+        missing === ''
+          ? 'stored'
+          : `stored, but not yet on ${missing}: check later with sealgate config compare`,
+      );
       return missing === '';
     },
   }),
@@ -143,6 +146,27 @@ export const commands: Commands = {
     },
   }),
 };
+
+function requireServer<Server extends { host?: string | undefined; user?: string | undefined }>(
+  server: Server,
+) {
+  const { host, user } = server;
+  if (host === undefined || user === undefined) throw new UsageError('give both --host and --user');
+  return { ...server, host, user };
+}
+
+function findPasswordTarget({ send: { routes } }: Settings, domain: string | undefined) {
+  if (domain === undefined) throw new UsageError('give the DOMAIN of a route, or --host and --user');
+  const route =
+    routes.find((row) => row.domain === parseRouteDomain(domain)) ?? findNamedRoute(routes, domain);
+  if (route?.user === undefined)
+    throw new UsageError(
+      `there is no route for ${domain} that has a user: add it first with sealgate config set send.routes, or give its --host, --user, --port and --tls`,
+    );
+  if (route.passwordFile) throw new UsageError(`this route reads its password from ${route.passwordFile}`);
+  const { host, otherHosts, port, tls, user } = route;
+  return { host, otherHosts, port, tls, user };
+}
 
 function describeMatch({ row, name, pattern, passedOver: shadowedRows }: RouteExplanation): string {
   if (row === null) return `no row of send.routes matches ${pattern}, so DNS decides`;

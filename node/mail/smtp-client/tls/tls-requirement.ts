@@ -8,6 +8,7 @@ import type { VerifiedTlsLevel } from '#domain/policy/facts.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { publicTlsOptions } from '#node/platform/fetch/public-cas.ts';
+import { sharedCas } from '#node/platform/levels/shared-secrets.ts';
 import type { StsPolicy } from './sts-policy.ts';
 import type { Tlsa } from './tlsa.ts';
 
@@ -85,16 +86,23 @@ export type TlsOptionsProvider = (level: TlsLevel, keyExchange?: KeyExchange) =>
 
 export type SmtpTlsOptions = (keyExchange: KeyExchange) => ConnectionOptions;
 
-/** Like `publicTlsOptions`, with a context for each key exchange. */
-export function createSmtpTlsOptions(
-  extraCas: readonly string[],
-  context: SecureContextOptions,
-): SmtpTlsOptions {
-  const options = {
+/**
+ * Like `publicTlsOptions`, with a context for each key exchange. Also trusts the CAs in `caFile`, or else the cluster's.
+ * Throws if the file is unreadable.
+ */
+export function createSmtpTlsOptions(caFile: string | null, context: SecureContextOptions): SmtpTlsOptions {
+  const ownCas = caFile === null ? null : [readPemFile(caFile)];
+  const build = (extraCas: readonly string[]) => ({
+    extraCas,
     hybrid: publicTlsOptions(extraCas, { ...context, ecdhCurve: KEY_EXCHANGE_GROUPS.hybrid }),
     classic: publicTlsOptions(extraCas, { ...context, ecdhCurve: KEY_EXCHANGE_GROUPS.classic }),
+  });
+  let options: ReturnType<typeof build> | undefined;
+  return (keyExchange) => {
+    const extraCas = ownCas ?? sharedCas('sendCas');
+    if (options?.extraCas !== extraCas) options = build(extraCas);
+    return options[keyExchange]();
   };
-  return (keyExchange) => options[keyExchange]();
 }
 
 /**
@@ -102,9 +110,8 @@ export function createSmtpTlsOptions(
  * additional PEM anchors for `verified`. Throws if it is unreadable.
  */
 export function createTlsOptionsProvider(caFile: string | null): TlsOptionsProvider {
-  const extraCas = caFile === null ? [] : [readPemFile(caFile)];
-  const legacy = createSmtpTlsOptions(extraCas, LEGACY_TLS);
-  const modern = createSmtpTlsOptions(extraCas, MODERN_TLS);
+  const legacy = createSmtpTlsOptions(caFile, LEGACY_TLS);
+  const modern = createSmtpTlsOptions(caFile, MODERN_TLS);
 
   return (level, keyExchange = 'hybrid') => {
     if (level === 'none') return {};

@@ -6,7 +6,9 @@ import { isIP, type Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { z } from 'zod';
 import type { Scanner } from '#node/platform/config/scan-settings.ts';
+import { storedScannerPasswordFile } from '#node/platform/config/stored-secrets.ts';
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
+import { findPasswordFile } from '#node/platform/levels/shared-secrets.ts';
 import { classifyFinding } from './findings.ts';
 import type { ScanEnvelope, ScanRequest, ScanResponse, ScanVerdict } from './port.ts';
 
@@ -36,8 +38,12 @@ const resultSchema = z.object({
 export async function scanWithRspamd(
   socket: Socket,
   { body, sizeBytes, envelope }: ScanRequest,
-  { server = '', passwordFile, virusSymbols = [] }: Scanner,
+  scanner: Scanner,
 ): Promise<ScanResponse> {
+  const { server = '', virusSymbols = [] } = scanner;
+  const passwordFile = findPasswordFile(scanner.passwordFile, (layout) =>
+    storedScannerPasswordFile(layout, scanner),
+  );
   const url = new URL(server);
   const headers = {
     Host: url.host,

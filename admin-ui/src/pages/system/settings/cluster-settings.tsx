@@ -71,11 +71,12 @@ function Gateways({ gateways, differences }: Comparison) {
       ))}
       {differences.length > 0 && (
         <Notice tone="warn" title={t('settings.gateways.differ')}>
-          {differences.map(({ name, groups }) => (
-            <LongText
-              key={name}
-            >{`${settingLabel(t, name)}: ${groups.map((group) => group.join(', ')).join(' ≠ ')}`}</LongText>
-          ))}
+          {differences.map(({ name, groups, missingOn }) => {
+            const detail = missingOn
+              ? t('settings.gateways.missingOn', { names: missingOn.join(', ') })
+              : groups.map((group) => group.join(', ')).join(' ≠ ');
+            return <LongText key={name}>{`${settingLabel(t, name)}: ${detail}`}</LongText>;
+          })}
           <BodyText>{t('settings.gateways.advice')}</BodyText>
         </Notice>
       )}

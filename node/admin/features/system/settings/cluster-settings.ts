@@ -37,7 +37,9 @@ interface ClusterSettingsDeps extends ServiceDeps {
   readonly peerProxy: Pick<PeerProxyClient, 'adminRequest'>;
 }
 
-function differenceAlert(differences: readonly GatewayDifference[]): Alert[] {
+/** A password that every gateway lacks has its own alert. */
+function differenceAlert(all: readonly GatewayDifference[]): Alert[] {
+  const differences = all.filter(({ groups }) => groups.length > 1);
   if (differences.length === 0) return [];
   const gateways = new Set(differences.flatMap(({ groups }) => groups.flat()));
   const keys = differences.map(({ name }) => name).join(', ');

@@ -1,14 +1,13 @@
 /** Compares the settings that the gateways run with. They exchange digests, never values. */
-import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { applicableScopes, type SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { ENTRY_NAMES, isCommon, isShareable } from '#node/platform/config/declared-settings.ts';
 import { loadSettingsText } from '#node/platform/config/edit-settings.ts';
-import { readCaFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import type { Progress } from './follow-shared.ts';
-import { comparableValue } from './host-parts.ts';
+import { comparableValue, withoutPasswordFiles } from './host-parts.ts';
+import { hashValue, listFileEntries, type ReportEntry, reportEntrySchema } from './report-files.ts';
 import { createValueLookup } from './settings-entries.ts';
 import type { GatewayDifference, GatewaySettings, OverriddenSetting } from './settings-types.ts';
 
@@ -17,8 +16,8 @@ export const reportSchema = z.object({
   state: z.enum(['applied', 'waiting', 'restarting', 'failed', 'restart-needed']),
   problem: z.string(),
   site: z.string(),
-  /** By entry name. An entry without a digest is not compared. */
-  entries: z.record(z.string(), z.object({ source: z.string(), digest: z.string().optional() })),
+  /** By entry name. */
+  entries: z.record(z.string(), reportEntrySchema),
 });
 
 type Report = z.infer<typeof reportSchema>;
@@ -29,17 +28,6 @@ export interface GatewayReport {
   /** Known to be down, and therefore not queried. */
   readonly isDown: boolean;
   readonly report: Report | null;
-}
-
-const hashValue = (value: unknown): string =>
-  createHash('sha256').update(JSON.stringify(value)).digest('hex');
-
-function readTrustedCas(path: string | undefined): string | null {
-  try {
-    return path === undefined ? null : readCaFile(path).replace(/\s+/g, '');
-  } catch {
-    return 'unreadable';
-  }
 }
 
 function createSourceLookup(running: Settings, values: readonly SharedValue[]): (name: string) => string {
@@ -58,20 +46,24 @@ export function buildSettingsReport(
   progress: Progress,
 ): Report {
   const getSource = createSourceLookup(running, values);
-  const entries = ENTRY_NAMES.filter(isShareable).map((name) => {
-    const digest = isCommon(name) ? hashValue(comparableValue(running, name)) : undefined;
-    return [name, { source: getSource(name), digest }];
+  const entries = ENTRY_NAMES.filter(isShareable).map((name): [string, ReportEntry] => {
+    const source = getSource(name);
+    if (!isCommon(name)) return [name, { source }];
+    const value = comparableValue(running, name);
+    return [
+      name,
+      { source, digest: hashValue(value), effectiveDigest: hashValue(withoutPasswordFiles(value)) },
+    ];
   });
-  // These cannot be shared, but decide whether a gateway can deliver.
-  const fileOnlyEntries = Object.entries({
-    tryOut: running.tryOut,
-    'send.tlsCaFile': readTrustedCas(running.send.tlsCaFile),
-    'fetch.tlsCaFile': readTrustedCas(running.fetch.tlsCaFile),
-  }).map(([name, value]) => [name, { source: 'file', digest: hashValue(value) }]);
   return {
     ...progress,
     site: running.cluster.site,
-    entries: Object.fromEntries([...entries, ...fileOnlyEntries]),
+    entries: {
+      ...Object.fromEntries(entries),
+      // These are not shared settings, but decide whether a gateway can deliver.
+      tryOut: { source: 'file', digest: hashValue(running.tryOut) },
+      ...Object.fromEntries(listFileEntries(running)),
+    },
   };
 }
 
@@ -84,13 +76,26 @@ export function findDifferences(gateways: readonly GatewayReport[], revision: nu
   );
   const names = new Set(settled.flatMap(({ report }) => Object.keys(report.entries)));
   return [...names].flatMap((name) => {
-    const compared = settled.flatMap(({ name: gateway, report }) => {
-      const { source = '', digest } = report.entries[name] ?? {};
-      return digest === undefined || source.includes(':') ? [] : [{ gateway, digest }];
+    const present = settled.flatMap(({ name: gateway, report }) => {
+      const entry = report.entries[name];
+      return entry === undefined || entry.source.includes(':') ? [] : [{ gateway, ...entry }];
     });
-    const groups = [...Map.groupBy(compared, ({ digest }) => digest).values()];
-    if (groups.length < 2) return [];
-    return [{ name, groups: groups.map((group) => group.map(({ gateway }) => gateway).sort()).sort() }];
+    const compared = present.filter(({ digest }) => digest !== undefined);
+    const isEffective = compared.every(({ effectiveDigest }) => effectiveDigest !== undefined);
+    const groups = [
+      ...Map.groupBy(compared, (entry) => (isEffective ? entry.effectiveDigest : entry.digest)).values(),
+    ];
+    const lacking = present.filter(({ lacks }) => lacks !== undefined);
+    const isLacking = lacking.some(({ lacks }) => lacks === 'required');
+    if (groups.length < 2 && !isLacking) return [];
+    const toNames = (group: typeof present): string[] => group.map(({ gateway }) => gateway).sort();
+    return [
+      {
+        name,
+        groups: groups.map(toNames).sort(),
+        ...(lacking.length > 0 && { missingOn: toNames(lacking) }),
+      },
+    ];
   });
 }
 

@@ -35,7 +35,7 @@ export function findSharingProblem({ name, value }: Omit<SharedValue, 'scope'>):
   if (!file) return null;
   const advice =
     name === 'send.routes'
-      ? "Give the route only its user, and list the password under send.credentials in each gateway's sealgate.yaml"
+      ? 'Give the route only its user, and run sealgate routes set-password'
       : "Set it in each gateway's sealgate.yaml";
   return `${file.keyPath.join('.')}: a shared setting cannot name a file. ${advice}`;
 }
@@ -92,6 +92,14 @@ function splitSection(name: string, section: Row): SplitEntry {
   return { shared, changes: [{ path: name.split('.'), value: remainder }] };
 }
 
+/** For a list or a section. */
+export function withoutPasswordFiles(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withoutPasswordFiles);
+  if (!isPlainObject(value)) return value;
+  const { passwordFile, ...rest } = value;
+  return rest;
+}
+
 /** Splits an entry of the parsed settings file. Returns null if the file has nothing to share. */
 export function splitEntry(
   name: string,
@@ -108,12 +116,12 @@ export function splitEntry(
   if (name === 'webmail' && valueAt(value, ['builtIn']) !== true) return null;
   if (name === 'receive.listeners') return splitListeners(value as Row[]);
   if (name === 'send.routes') return splitRoutes(value as Row[], rawSettings);
-  if (name === 'scan.scanners') {
-    if (settings.scan.scanners.some(({ passwordFile }) => passwordFile)) return 'password';
-    if (settings.scan.scanners.some(({ socket }) => socket)) return 'own-address';
+  if (name === 'scan.scanners' && settings.scan.scanners.some(({ socket }) => socket)) return 'own-address';
+  if (name === 'scan.scanners' || name === 'fetch.proxy') {
+    const shared = withoutPasswordFiles(value);
+    // The file keeps an entry with a password, which the other gateways get through the vault.
+    return { shared, changes: isDeepStrictEqual(shared, value) ? changes : [] };
   }
-  if (name === 'fetch.proxy')
-    return valueAt(value, ['passwordFile']) ? 'password' : { shared: value, changes };
   if (isPlainObject(value)) return splitSection(name, value);
   return findHostAddress(name, value) ? 'own-address' : { shared: value, changes };
 }

@@ -85,13 +85,16 @@ export function planShare(running: Settings, shared: SharedSettings, options: Sh
       isDeepStrictEqual(valueAt(rawSettings, change.path), change.value),
     );
     const { source } = lookupInherited(name);
+    // An entry that stays in the file as a whole is shared as a copy.
+    const isCopy = split.changes.length === 0;
+    if (isCopy && isDeepStrictEqual(lookupInherited(name).value, split.shared)) return null;
     // A section that was shared before has only this host's parts left.
-    if (isUnchanged && source !== 'default' && isPlainObject(split.shared)) return null;
+    if (!isCopy && isUnchanged && source !== 'default' && isPlainObject(split.shared)) return null;
     // This host's own parts can make the value look equal although the other gateways would lack it.
     const isMissing = isPlainObject(split.shared)
       ? source === 'default'
       : name === 'web.tls' && lookupInherited(name).value !== split.shared;
-    if (!isMissing && tryStep(name, split.changes, []))
+    if (!isCopy && !isMissing && tryStep(name, split.changes, []))
       return isUnchanged ? null : { ...row, action: 'dropped' };
     const target = source === 'default' && options.isFirstToShare ? 'cluster' : options.differing;
     const sharedRow = { ...row, value: formatValue(split.shared) };

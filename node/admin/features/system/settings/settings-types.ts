@@ -97,6 +97,8 @@ export interface GatewayDifference {
   readonly name: string;
   /** The names of the gateways, grouped by equal value. */
   readonly groups: readonly (readonly string[])[];
+  /** For a password or file: the gateways that lack it, which may be all. */
+  readonly missingOn?: readonly string[];
 }
 
 export interface SettingsComparison {

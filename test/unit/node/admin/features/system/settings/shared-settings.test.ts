@@ -296,9 +296,20 @@ describe('sharing the settings of a gateway', () => {
       [['mandatory', 'verified'], 'own-ca', '127.0.0.1'],
     );
     const first = [draft.after, values] as const;
-    assert.deepEqual(differing(first, ['node: b', values]), ['receive.listeners', 'send.routes', 'portal']);
+    assert.deepEqual(differing(first, ['node: b', values]), [
+      'receive.listeners',
+      'portal',
+      'send.routes password (gw, relay.example:587)',
+    ]);
     const complete = draft.after.replace('node: a', 'node: b').replace('10.0.0.1', '10.0.0.2');
-    assert.deepEqual(differing(first, [complete.replace('/secret', '/other'), values]), []);
+    const withPassword = (text: string, name: string): string => {
+      writeFileSync(join(root, name), 'the same password');
+      return text.replace('/secret', join(root, name));
+    };
+    assert.deepEqual(
+      differing([withPassword(first[0], 'one'), values], [withPassword(complete, 'other'), values]),
+      [],
+    );
   });
 
   it('drops equal values on the second gateway, and records others only on request', () => {
@@ -318,11 +329,14 @@ describe('sharing the settings of a gateway', () => {
     );
   });
 
-  it('keeps a proxy with a password, and an address of this machine', () => {
+  it('keeps an address of this machine, and shares a copy of a proxy without its password file', () => {
     const text =
       'web: { address: 10.0.0.1 }\nfetch: { proxy: { url: "http://p.example", user: a, passwordFile: b } }';
-    const { rows, draft } = planShare(gateway(text), stateOf([], false), { isFirstToShare: true });
-    assert.deepEqual([rows.map(({ because }) => because), draft.after], [['own-address', 'password'], text]);
+    const { rows, draft, values } = planShare(gateway(text), stateOf([], false), { isFirstToShare: true });
+    assert.deepEqual([rows.map(({ action }) => action), draft.after], [['kept', 'shared'], text]);
+    assert.deepEqual(gateway('', values).fetch.proxy, { url: 'http://p.example', user: 'a', except: [] });
+    const again = planShare(gateway(text, values), stateOf(values, true), { isFirstToShare: false });
+    assert.deepEqual([again.rows.length, again.values], [1, []]);
   });
 });
 
@@ -334,5 +348,17 @@ describe('differences between gateways', () => {
     assert.deepEqual(differing(first, [second, []]), ['send.routes', 'send.tlsCaFile']);
     const override = { scope: 'gateway:b', name: 'send.routes', value: routes('none') };
     assert.deepEqual(differing(first, ['node: b', [override]]), []);
+  });
+
+  it('include a password that every gateway lacks, and files that stay on their machine', () => {
+    assert.deepEqual(differing(['node: a', SHARED_RELAY], ['node: b', SHARED_RELAY]), [
+      'send.routes password (gw, relay.example:587)',
+    ]);
+    const files = 'statusKeyFile: a\nreceive: { tlsCertificate: b, tlsKey: c }\nvalidate: { listsFolder: d }';
+    assert.deepEqual(differing([`node: a\n${files}`, []], ['node: b', []]), [
+      'receive.tlsCertificate',
+      'statusKeyFile',
+      'validate.listsFolder',
+    ]);
   });
 });

@@ -1,0 +1,133 @@
+/**
+ * This gateway's version of each shared secret: the file that `sealgate.yaml` names, or else the stored one. A secret's
+ * name is the path of its stored file, relative to the data folder.
+ *
+ * A record of the versions tells a changed file from one that is merely out of date. No method awaits anything, so none
+ * can overwrite a password that an operator enters meanwhile.
+ */
+import { hash } from 'node:crypto';
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { z } from 'zod';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import { listSecretUses, readSecret } from './list-secrets.ts';
+import { isMember } from './plan-change.ts';
+import type { SecretVersion } from './secret-vault.ts';
+
+const recordSchema = z.object({
+  clusterId: z.string(),
+  versions: z.record(
+    z.string(),
+    z.object({ digest: z.string(), changedAtMs: z.number(), isOwn: z.boolean() }),
+  ),
+});
+
+const PASSWORD_FILE_NAME = /^[0-9a-f]{64}$/;
+/** The content of a CA file that is no longer shared. */
+const WITHDRAWN = Buffer.alloc(0);
+
+export interface LocalSecret extends SecretVersion {
+  /** It comes from a file that `sealgate.yaml` names. */
+  readonly isOwn: boolean;
+}
+
+export type LocalSecrets = ReturnType<typeof openLocalSecrets>;
+
+export function openLocalSecrets(settings: Settings, layout: Layout, clusterId: string) {
+  const passwordFolders = [layout.routePasswords, layout.proxyPasswords, layout.scannerPasswords];
+  const caFiles = [layout.sendCas, layout.fetchCas];
+  const ownFiles = listSecretUses(settings).flatMap(({ ownFile, ...use }) =>
+    ownFile === undefined ? [] : [{ ...use, ownFile }],
+  );
+  const toPath = (name: string): string => join(layout.root, name);
+  const saved = readJsonFile(layout.secretVersions, recordSchema);
+  let versions = saved?.versions ?? {};
+
+  function record(name: string, { content, changedAtMs, isOwn }: LocalSecret): void {
+    const version = { digest: hash('sha256', content), changedAtMs, isOwn };
+    if (isDeepStrictEqual(versions[name], version)) return;
+    const next = { ...versions, [name]: version };
+    writeDurable(layout.secretVersions, JSON.stringify({ clusterId, versions: next }));
+    versions = next;
+  }
+
+  function listStoredNames(): string[] {
+    const passwordFiles = passwordFolders
+      .filter((folder) => existsSync(folder))
+      .flatMap((folder) => readdirSync(folder).map((name) => join(folder, name)));
+    return [...passwordFiles, ...caFiles.filter((file) => existsSync(file))].map(toName).filter(isKnownName);
+  }
+
+  function toName(path: string): string {
+    return relative(layout.root, path);
+  }
+
+  function isKnownName(name: string): boolean {
+    const path = toPath(name);
+    const folder = dirname(path);
+    return (
+      caFiles.includes(path) ||
+      (passwordFolders.includes(folder) && PASSWORD_FILE_NAME.test(relative(folder, path)))
+    );
+  }
+
+  function readVersion(name: string, file: string, content: Buffer, isOwn: boolean): LocalSecret {
+    const known = versions[name]?.isOwn === isOwn ? versions[name] : undefined;
+    if (known?.digest === hash('sha256', content)) return { content, changedAtMs: known.changedAtMs, isOwn };
+    const changedAtMs = known
+      ? Math.max(Date.now(), known.changedAtMs + 1)
+      : Math.min(Date.now(), Math.round(statSync(file).mtimeMs));
+    record(name, { content, changedAtMs, isOwn });
+    return { content, changedAtMs, isOwn };
+  }
+
+  function store(name: string, version: SecretVersion): void {
+    writeDurable(toPath(name), version.content);
+    record(name, { ...version, isOwn: false });
+  }
+
+  function read(name: string): LocalSecret | null {
+    const path = toPath(name);
+    // A standalone gateway keeps its own files to itself.
+    const own = isMember(settings) ? ownFiles.find(({ storedFile }) => storedFile === path) : undefined;
+    const ownContent = own && readSecret(own.kind, own.ownFile);
+    if (own && ownContent?.length) return readVersion(name, own.ownFile, ownContent, true);
+    const known = versions[name];
+    // The withdrawal supersedes the version that this gateway had shared, and no later one.
+    if (!own && known?.isOwn && caFiles.includes(path))
+      store(name, { content: WITHDRAWN, changedAtMs: known.changedAtMs + 1 });
+    // A CA file that cannot be read now must still be withdrawn when its setting is removed.
+    if (own?.kind === 'cas') return known?.isOwn ? { ...known, content: WITHDRAWN, changedAtMs: 0 } : null;
+    const content = readSecret('password', path);
+    return content && readVersion(name, path, content, false);
+  }
+
+  // After joining another cluster, the earlier one's CAs are not trusted, and its passwords only fill gaps.
+  if (saved && saved.clusterId !== clusterId) {
+    versions = {};
+    for (const name of listStoredNames()) {
+      const content = caFiles.includes(toPath(name)) ? null : readSecret('password', toPath(name));
+      store(name, { content: content ?? WITHDRAWN, changedAtMs: 0 });
+    }
+  }
+
+  return {
+    isKnownName,
+    names: (): string[] => [
+      ...listStoredNames(),
+      ...ownFiles.map(({ storedFile }) => toName(storedFile)),
+      ...Object.keys(versions),
+    ],
+    /** Returns null if this gateway has no version. */
+    read,
+    /** Takes over a version from the vault. A file that `sealgate.yaml` names is never changed. */
+    adopt(name: string, local: LocalSecret | null, shared: SecretVersion): void {
+      if (local?.content.equals(shared.content)) record(name, { ...shared, isOwn: local.isOwn });
+      else if (!local?.isOwn) store(name, shared);
+    },
+  };
+}

@@ -1,0 +1,173 @@
+/**
+ * A gateway that joins delivers through a smart host whose passwords and CA only the first gateway was given.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, relative } from 'node:path';
+import { after, before, it } from 'node:test';
+import { SMTPServer } from 'smtp-server';
+import { parse, stringify } from 'yaml';
+import { walkFiles } from '#node/admin/backup/data-files.ts';
+import type { SettingsComparison } from '#node/admin/features/system/settings/settings-types.ts';
+import { storedPasswordFile } from '#node/platform/config/route-passwords.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { publishRules } from '#test/support/gateway/dkim-stage.ts';
+import { assertFilesClassified } from '#test/support/gateway/file-fates.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { tlsServerFiles } from '#test/support/tls-server-files.ts';
+
+const WAIT_MS = 120_000;
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-'));
+/** By user, who each have the route for `<user>.example`. */
+const passwords: Record<string, string> = {
+  stored: 'stored by an earlier version',
+  file: 'named in sealgate.yaml',
+  before: 'entered before its route',
+  after: 'entered after its route',
+};
+const delivered: string[] = [];
+let relay: SMTPServer;
+let port: number;
+let cluster: ScratchCluster;
+let first: Gateway;
+let second: Gateway;
+
+const route = (user: string) =>
+  ({ domain: `${user}.example`, host: '127.0.0.1', port, tls: 'verified', user }) as const;
+
+function passwordFile(user: string): string {
+  writeFileSync(join(folder, user), `${passwords[user]}\n`);
+  return join(folder, user);
+}
+
+const setPassword = (user: string, ...words: string[]) =>
+  cli(first.settingsFile, 'routes', 'set-password', ...words, '--password-file', passwordFile(user));
+
+async function untilSame(): Promise<void> {
+  let last: SettingsComparison | null = null;
+  await until(
+    async () => {
+      last = await first.admin.query<SettingsComparison>('settings.compare');
+      return last.differences.length === 0 && last.gateways.every(({ state }) => state === 'applied');
+    },
+    WAIT_MS,
+    () => `${JSON.stringify(last)}\n${cluster.output()}`,
+  );
+}
+
+async function deliver(gateway: Gateway, users: readonly string[]): Promise<void> {
+  delivered.length = 0;
+  const mail = 'From: ann@acme.example\r\nSubject: test\r\n\r\nHello\r\n';
+  await submit(gateway.insidePort, {
+    from: 'ann@acme.example',
+    to: users.map((user) => `bob@${user}.example`),
+    mail,
+  });
+  await until(
+    () => users.every((user) => delivered.includes(user)),
+    WAIT_MS,
+    () => `${delivered}\n${cluster.output()}`,
+  );
+}
+
+before(async () => {
+  const tls = tlsServerFiles(folder);
+  relay = new SMTPServer({
+    key: readFileSync(tls.key),
+    cert: readFileSync(tls.chain),
+    closeTimeout: 1,
+    onAuth: ({ username = '', password }, _, done) =>
+      password === passwords[username] ? done(null, { user: username }) : done(new Error('wrong password')),
+    onData(stream, { user }, done) {
+      stream.resume().on('end', () => {
+        delivered.push(String(user));
+        done();
+      });
+    },
+  });
+  relay.on('error', () => {}); // A gateway that stops resets its connections.
+  port = await freePort();
+  await once(relay.listen(port, '127.0.0.1'), 'listening');
+  const routes = [route('stored'), { ...route('file'), passwordFile: passwordFile('file') }];
+  cluster = await ScratchCluster.start({ settings: { send: { routes, tlsCaFile: tls.root } } });
+  first = cluster.first;
+  writeDurable(storedPasswordFile(first.layout.root, route('stored')), passwords.stored!);
+  await addDomain(first, 'acme.example');
+  await publishRules(first, [
+    { name: 'all', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] },
+  ]);
+  await deliver(first, ['stored', 'file']);
+  await succeeds(cli(first.settingsFile, 'cluster', 'init'));
+  await cluster.settled(first, ({ mode, writable }) => mode === 'voter' && writable);
+});
+after(async () => {
+  await cluster?.remove();
+  relay?.close();
+  rmSync(folder, { recursive: true });
+});
+
+it('takes a shared route and its password in either order, and names the one that is missing', async () => {
+  assert.match((await setPassword('before', 'before.example')).error, /add it first .* or give its --host/);
+  await succeeds(
+    setPassword(
+      'before',
+      '--host',
+      '127.0.0.1',
+      '--port',
+      `${port}`,
+      '--tls',
+      'verified',
+      '--user',
+      'before',
+    ),
+  );
+  const routes = JSON.stringify(Object.keys(passwords).map(route));
+  const { out } = await succeeds(cli(first.settingsFile, 'config', 'set', 'send.routes', routes));
+  const missing = [`send.routes password (after, 127.0.0.1:${port}) is missing on gw-1`];
+  assert.deepEqual(out.match(/send\.routes password .* is missing on gw-1/g), missing);
+  const comparison = await cli(first.settingsFile, 'config', 'compare');
+  assert.deepEqual([comparison.code, comparison.out.match(/.* is missing on .*/g)], [1, missing]);
+  assert.match((await cli(first.settingsFile, 'status')).out, /no password for the route \(after at/);
+  await succeeds(setPassword('after', 'after.example'));
+  await untilSame();
+});
+
+it('gives a new gateway all passwords and the CA', async () => {
+  second = await cluster.join('auto', first, {}, (data) => {
+    const file = join(data, '..', 'sealgate.yaml');
+    writeFileSync(file, stringify({ ...parse(readFileSync(file, 'utf8')), send: undefined }));
+  });
+  await cluster.whole(first);
+  await untilSame();
+  await deliver(second, Object.keys(passwords));
+  assert.doesNotMatch((await cli(second.settingsFile, 'status')).out, /no password/);
+});
+
+it('gives a gateway the password that was changed while it was down', async () => {
+  await second.stop();
+  passwords.after = 'changed while one was down';
+  assert.match((await setPassword('after', 'after.example')).out, /stored, but not yet on gw-2/);
+  await second.start();
+  await cluster.whole(first);
+  await untilSame();
+  await deliver(second, ['after']);
+});
+
+it('keeps the passwords readable only in the folder that `send` reads, and has no unclassified file', async () => {
+  for (const gateway of [second, first]) await gateway.stop();
+  for (const { layout } of [first, second]) {
+    const folders = [...walkFiles(layout.root)]
+      .filter((path) => Object.values(passwords).some((password) => readFileSync(path).includes(password)))
+      .map((path) => relative(layout.root, join(path, '..')));
+    assert.deepEqual([...new Set(folders)], ['route-passwords']);
+    assertFilesClassified(layout);
+  }
+});

@@ -1,0 +1,234 @@
+/** Passwords and CA files that gateways share through the vault. */
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, it } from 'node:test';
+import { rootCertificates } from 'node:tls';
+import {
+  buildSettingsReport,
+  findDifferences,
+} from '#node/admin/features/system/settings/compare-gateways.ts';
+import { createSecretSharing } from '#node/admin/features/system/settings/share-secrets.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+import { loadSettings } from '#node/platform/config/load-settings.ts';
+import { storedPasswordFile, withStoredPasswords } from '#node/platform/config/route-passwords.ts';
+import { storedScannerPasswordFile } from '#node/platform/config/stored-secrets.ts';
+import { proxyCredentials } from '#node/platform/fetch/forward-proxy.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import { followSharedSecrets } from '#node/platform/levels/shared-secrets.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'sealgate-'));
+after(() => rmSync(root, { recursive: true }));
+
+const RELAY = 'domain: "*", host: relay.example, port: 587, tls: verified, user: gw';
+const ROUTE = `send: { routes: [{ ${RELAY} }] }`;
+const CA_FILE = 'send: { tlsCaFile: ca.pem }';
+const CA = `${rootCertificates[0]}\n`;
+
+function createCluster(clusterId = 'first') {
+  const entries = new Map<string, Uint8Array>();
+  const errors: unknown[] = [];
+  const state = { hasMajority: true, writes: 0 };
+  async function write(name: string, value: Uint8Array): Promise<void> {
+    if (!state.hasMajority) throw Object.assign(new Error('no majority'), { code: 'no-quorum' });
+    state.writes++;
+    entries.set(name, value);
+  }
+  const vault = {
+    names: async () => [...entries.keys()],
+    get: async (name: string) => entries.get(name) ?? null,
+    put: write,
+    replace: (name: string, _: Uint8Array, to: Uint8Array) => write(name, to),
+  };
+  const keys = {
+    sealToken: async ({ data }: { data: Buffer }) => data.toString('base64url'),
+    openToken: async ({ token }: { token: string }) => Buffer.from(token, 'base64url'),
+  };
+  /** Starts a gateway. With the folder of an earlier one, restarts that with other settings. */
+  function start(text: string, files: Record<string, string> = {}, folder = mkdtempSync(join(root, 'gw-'))) {
+    const layout = dataLayout(join(folder, 'data'));
+    writeDurable(layout.clusterFile, '');
+    for (const [name, content] of Object.entries({ ...files, 'sealgate.yaml': text }))
+      writeFileSync(join(folder, name), content);
+    const settings = loadSettings(join(folder, 'sealgate.yaml'), undefined);
+    const ledger = { vault, identity: async () => ({ clusterId }) };
+    const log = { error: (facts: unknown) => errors.push(facts) };
+    const poll = createSecretSharing({ settings, layout, ledger, keys, log } as never);
+    const storedFile = () => storedPasswordFile(settings.data, settings.send.routes[0]!);
+    return {
+      folder,
+      layout,
+      settings,
+      poll,
+      enter(password: string, atSeconds?: number) {
+        writeDurable(storedFile(), password);
+        if (atSeconds) utimesSync(storedFile(), atSeconds, atSeconds);
+      },
+      password: () => readIfThere(withStoredPasswords(settings)[0]!.passwordFile!),
+      cas: () => readIfThere(layout.sendCas),
+    };
+  }
+  return { entries, errors, state, start };
+}
+
+type Gateway = ReturnType<ReturnType<typeof createCluster>['start']>;
+
+const readIfThere = (path: string): string | null => (existsSync(path) ? readFileSync(path, 'utf8') : null);
+
+async function settle(...gateways: Gateway[]): Promise<void> {
+  for (let round = 0; round < 3; round++) for (const gateway of gateways) await gateway.poll();
+}
+
+function compare(...gateways: Gateway[]) {
+  const reports = gateways.map(({ settings }, i) => {
+    const report = buildSettingsReport(settings, [], { revision: 0, state: 'applied', problem: '' });
+    return { name: `gw-${i + 1}`, site: '', isDown: false, report };
+  });
+  return findDifferences(reports, 0).map(({ name, missingOn }) => [name, missingOn]);
+}
+
+it('takes over the newer of two passwords that an earlier version stored, in either order', async () => {
+  for (const isNewerFirst of [true, false]) {
+    const { start, state } = createCluster();
+    const outdated = start(ROUTE);
+    const current = start(ROUTE);
+    const replacement = start(ROUTE);
+    outdated.enter('old', 1000);
+    current.enter('new', 2000);
+    assert.deepEqual(compare(current, replacement), [
+      ['send.routes password (gw, relay.example:587)', ['gw-2']],
+    ]);
+    assert.equal(compare(current, outdated).length, 1);
+    const all = [...(isNewerFirst ? [current, outdated] : [outdated, current]), replacement];
+    await settle(...all);
+    assert.deepEqual(
+      all.map(({ password }) => password()),
+      ['new', 'new', 'new'],
+    );
+    assert.deepEqual(compare(...all), []);
+    const { writes } = state;
+    await settle(...all);
+    assert.equal(state.writes, writes);
+  }
+});
+
+it('keeps a password that is entered without a majority, and shares it afterwards', async () => {
+  const { start, state, errors } = createCluster();
+  const one = start(ROUTE);
+  const two = start(ROUTE);
+  one.enter('old');
+  await settle(one, two);
+  state.hasMajority = false;
+  two.enter('new');
+  await settle(one, two);
+  assert.deepEqual([one.password(), two.password(), errors], ['old', 'new', []]);
+  state.hasMajority = true;
+  await settle(one, start(ROUTE, {}, two.folder));
+  assert.equal(one.password(), 'new');
+});
+
+it('does not let a restored copy of an outdated password win', async () => {
+  const { start } = createCluster();
+  const one = start(ROUTE);
+  const two = start(ROUTE);
+  one.enter('old', 1000);
+  await settle(one, two);
+  one.enter('new');
+  await settle(one);
+  two.enter('old', Date.now() / 1000 + 3600);
+  await settle(start(ROUTE, {}, two.folder), one);
+  assert.deepEqual([one.password(), two.password()], ['new', 'new']);
+});
+
+it('shares a password file only for the same server, and follows its changes', async () => {
+  const { start } = createCluster();
+  const withFile = `send: { routes: [{ ${RELAY}, passwordFile: secret }] }`;
+  const all = [start(withFile, { secret: 'first' }), start(ROUTE), start(withFile)];
+  const others = [ROUTE.replace('relay', 'other'), ROUTE.replace('verified', 'none')].map((text) =>
+    start(text),
+  );
+  await settle(...all, ...others);
+  assert.deepEqual(
+    [...all, ...others].map(({ password }) => password()),
+    ['first', 'first', 'first', null, null],
+  );
+  assert.deepEqual(compare(...all), []);
+  assert.ok(!existsSync(all[0]!.layout.routePasswords), 'a gateway needs no copy of its own file');
+  writeFileSync(join(all[0]!.folder, 'secret'), 'second');
+  await settle(...all);
+  assert.equal(all[1]!.password(), 'second');
+});
+
+it("leaves a gateway's own password file in use, and reports that it differs", async () => {
+  const { start } = createCluster();
+  const withFile = `send: { routes: [{ ${RELAY}, passwordFile: secret }] }`;
+  const all = [start(withFile, { secret: 'one' }), start(withFile, { secret: 'two' })];
+  await settle(...all);
+  assert.deepEqual(
+    all.map(({ password }) => password()),
+    ['one', 'two'],
+  );
+  assert.equal(compare(...all).length, 1);
+});
+
+it("rejects an entry that was moved to another server's name", async () => {
+  const { start, entries, errors } = createCluster();
+  const one = start(ROUTE);
+  const other = start(ROUTE.replace('relay', 'other'));
+  one.enter('secret');
+  await settle(one);
+  const file = storedPasswordFile(other.settings.data, other.settings.send.routes[0]!);
+  entries.set(`shared-secret/${file.slice(other.layout.root.length + 1)}`, [...entries.values()][0]!);
+  await settle(other);
+  assert.deepEqual([other.password(), errors.length], [null, 1]);
+});
+
+it('shares the passwords of the proxy and a scanner', async () => {
+  const { start } = createCluster();
+  const text = (file: string): string => `fetch: { proxy: { url: "http://proxy.example", user: gw${file} } }
+scan: { scanners: [{ type: rspamd, server: "http://scan.example"${file} }] }`;
+  const one = start(text(', passwordFile: secret'), { secret: 'sesame\n' });
+  const two = start(text(''));
+  followSharedSecrets(two.layout, console);
+  const proxy = two.settings.fetch.proxy!;
+  assert.throws(() => proxyCredentials(proxy), /no proxy password/);
+  assert.equal(compare(one, two).length, 2);
+  await settle(one, two);
+  assert.deepEqual(proxyCredentials(proxy), { 'proxy-authorization': `Basic ${btoa('gw:sesame')}` });
+  assert.throws(() => proxyCredentials({ ...proxy, url: 'http://other.example' }), /no proxy password/);
+  assert.equal(
+    readIfThere(storedScannerPasswordFile(two.layout, two.settings.scan.scanners[0]!)),
+    'sesame\n',
+  );
+  assert.deepEqual(compare(one, two), []);
+});
+
+it('shares only the certificates of a CA file, until no gateway names it', async () => {
+  const { start } = createCluster();
+  const files = { 'ca.pem': `-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n${CA}` };
+  const one = start(CA_FILE, files);
+  const two = start(CA_FILE, files);
+  const three = start('');
+  assert.deepEqual(compare(one, three), [['send.tlsCaFile', ['gw-2']]]);
+  await settle(one, two, three);
+  assert.deepEqual([three.cas(), compare(one, two, three)], [CA, []]);
+  const restarted = start('', {}, one.folder);
+  await settle(restarted, two, three);
+  assert.equal(three.cas(), CA);
+  await settle(restarted, start('', {}, two.folder), three);
+  assert.deepEqual([one.cas(), two.cas(), three.cas()], ['', '', '']);
+});
+
+it("brings no CA from an earlier cluster, and does not replace the new cluster's password", async () => {
+  const earlier = createCluster();
+  const mover = earlier.start(ROUTE);
+  const next = createCluster('second');
+  const member = next.start(ROUTE);
+  member.enter('production', 1000);
+  mover.enter('test');
+  await settle(earlier.start(CA_FILE, { 'ca.pem': CA }), mover);
+  assert.equal(mover.cas(), CA);
+  await settle(member, next.start(ROUTE, {}, mover.folder));
+  assert.deepEqual([mover.password(), mover.cas(), member.cas()], ['production', '', null]);
+});
