@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import type { BrowserContextOptions, Page } from 'playwright-core';
 import { testBrowser } from '#test/support/e2e/browser.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { DOMAIN, USERS, WITH_SMIME } from '#test/support/week/traffic.ts';
 import { allRoutes, navigate, settled, watchCalls } from '#test/system/e2e/routes.ts';
 import { OPERATOR } from './sample-week.ts';
-import { DOMAIN, USERS, WITH_SMIME } from './traffic.ts';
 
 const IMAGES = `${import.meta.dirname}/../../../docs/images`;
 const DESKTOP = { viewport: { width: 1440, height: 900 }, locale: 'en-GB', reducedMotion: 'reduce' } as const;

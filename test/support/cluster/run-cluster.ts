@@ -148,11 +148,13 @@ export class ScratchCluster {
     words: readonly string[],
     overrides: object = {},
     prepare: (data: string) => void = () => {},
+    clusterOverrides: object = {},
   ): Promise<Gateway> {
-    return this.#run(async (data, settingsFile) => {
+    const join = async (data: string, settingsFile: string): Promise<void> => {
       prepare(data);
       await onceWritable(() => cli(settingsFile, 'cluster', 'join', ...words));
-    }, overrides);
+    };
+    return this.#run(join, overrides, clusterOverrides);
   }
 
   /** Joins and starts a gateway at another site. Returns the output of `cluster join`. */
