@@ -135,6 +135,7 @@ export class ReplicatedEventLog extends LevelLog {
     const vaultSynced = log.#mirror.start();
     if (log.#replica.problem === '') await vaultSynced; // Without a quorum the sync fails and is retried later.
     log.#acks.start();
+    log.#standbyGate?.start();
     await log.#signLastRedaction();
     log.#watchDamage();
     return log;
@@ -223,11 +224,9 @@ export class ReplicatedEventLog extends LevelLog {
   }
 
   #notice(): string {
-    const standbyGate = this.#standbyGate;
+    const unreplicated = this.#standbyGate?.countUnreplicated(this.store.state.position) ?? 0n;
     const standbyWarning =
-      standbyGate && !standbyGate.isStandbyAlive
-        ? `the standby is away; ${standbyGate.unreplicatedEvents} events are stored on this gateway only`
-        : '';
+      unreplicated > 0n ? `the standby is away; ${unreplicated} events are stored on this gateway only` : '';
     return [
       this.#replica.tamperMonitor.warning,
       this.#mirror.tamperWarning,

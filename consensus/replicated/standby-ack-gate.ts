@@ -27,7 +27,7 @@ export class StandbyAckGate {
   readonly #watches = new Map<string, Watch>();
   #acked: Position = 0n;
   #isAlive = true; // Assumed until the first poll.
-  #unreplicatedEvents = 0n;
+  #hasPolled = false;
   #polling: Promise<void> | null = null;
   #cancelPoll: (() => void) | null = null;
   #closed = false;
@@ -36,26 +36,23 @@ export class StandbyAckGate {
     this.#ports = ports;
   }
 
-  /** Whether the standby was alive at the last poll. */
-  get isStandbyAlive(): boolean {
-    return this.#isAlive;
+  /** Reads the standby's state, which may lack events from before this gateway's restart. */
+  start(): void {
+    void this.#poll();
   }
 
-  /** Number of events acknowledged while stored only on this gateway. */
-  get unreplicatedEvents(): bigint {
-    return this.#unreplicatedEvents;
+  /** How many events up to `head` the standby lacks. Zero while it is alive, because it is then about to get them. */
+  countUnreplicated(head: Position): bigint {
+    return this.#isAlive || head < this.#acked ? 0n : head - this.#acked;
   }
 
   /** Resolves when the standby has the log up to `last`, or is down. */
-  async wait({ first, last }: { first: Position; last: Position }): Promise<void> {
+  async wait({ last }: { last: Position }): Promise<void> {
     if (last <= this.#acked) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#waiting.push({ position: last, resolve });
     void this.#poll();
     await promise;
-    if (last <= this.#acked) return;
-    const countFrom = first > this.#acked ? first - 1n : this.#acked;
-    this.#unreplicatedEvents += last - countFrom;
   }
 
   close(): void {
@@ -84,11 +81,12 @@ export class StandbyAckGate {
       const acked = ack ? decodeAck(ack.value) : null;
       if (acked && acked.position > this.#acked) this.#acked = acked.position;
       this.#isAlive = alive !== undefined;
+      this.#hasPolled = true;
       this.#release();
     } catch (error) {
       if (!(error instanceof QuorumError)) throw error;
     }
-    if (this.#waiting.length > 0 && !this.#closed) {
+    if ((this.#waiting.length > 0 || !this.#hasPolled) && !this.#closed) {
       this.#cancelPoll = clock.schedule(POLL_MS, () => void this.#poll());
     }
   }
@@ -102,8 +100,9 @@ export class StandbyAckGate {
         if (acked && acked.position > this.#acked) this.#acked = acked.position;
       }
       this.#release();
-      // Also poll while idle, because operators see the standby as down until a poll finds it again.
-      if (this.#waiting.length > 0 || !this.#isAlive) void this.#poll();
+      // Also poll while idle, because operators see the standby's state as of the last poll.
+      const hasLeft = changes.some(({ type }) => type !== 'put');
+      if (this.#waiting.length > 0 || !this.#isAlive || hasLeft) void this.#poll();
     });
     this.#watches.set(key, watch);
     const onEnded = (): boolean => this.#watches.delete(key);

@@ -56,6 +56,28 @@ describe('a pair without a witness', () => {
     await eventually('the standby has caught up', () => standby.log.status().localHead === 2n);
   });
 
+  it('counts only the events that the standby lacks now, also after a restart of the voter', async () => {
+    const client = cluster.client();
+    const alive = { type: 'put' as const, key: 'alive/gateway-2', value: Buffer.from('{}') };
+    const notices = (count: number): Promise<void> =>
+      eventually(`${count} events`, () => voter.log.status().notice.includes(`; ${count} events`));
+    async function outage(events: number): Promise<void> {
+      await standby.log.close();
+      await client.txn({ compare: [], success: [{ type: 'delete', key: alive.key }] });
+      for (let i = 0; i < events; i++) await voter.log.append([draft('a')], { expect: 'any' });
+      await notices(events);
+    }
+    await outage(8);
+    standby.log = await cluster.open(standby, { timing, mode: 'client', ackImmediately: true });
+    await client.txn({ compare: [], success: [alive] });
+    await eventually('the standby is back', () => voter.log.status().notice === '');
+    await voter.log.append([draft('a')], { expect: 'any' });
+    await outage(16);
+    await voter.log.close();
+    voter.log = await cluster.open(voter, { timing, waitForStandby: { standby: 'gateway-2' } });
+    await notices(16);
+  });
+
   it('settles pending appends when it is closed', async () => {
     await standby.log.close();
     const append = voter.log.append([draft('a')], { expect: 'any' });
