@@ -82,12 +82,30 @@ for (const event of ['pointerdown', 'keydown', 'wheel', 'touchstart'] as const) 
   addEventListener(event, recordInput, { passive: true, capture: true });
 }
 
+type UnconfirmedListener = (gateways: readonly string[], stopsMessages: boolean) => void;
+const unconfirmedListeners = new Set<UnconfirmedListener>();
+
+/** Calls the listener after each change that some gateways lack. Returns a function that removes it. */
+export function onUnconfirmedChange(listener: UnconfirmedListener): () => void {
+  unconfirmedListeners.add(listener);
+  return () => unconfirmedListeners.delete(listener);
+}
+
+function reportUnconfirmed(response: Response): Response {
+  const gateways = response.headers.get('x-sealgate-unconfirmed')?.split(', ');
+  if (!gateways) return response;
+  for (const listener of unconfirmedListeners)
+    listener(gateways, response.headers.has('x-sealgate-may-deliver'));
+  return response;
+}
+
 const batchLink = (): TRPCLink<AdminRouter> =>
   httpBatchLink({
     url: '/trpc',
     methodOverride: 'POST', // Keeps addresses and search terms out of URLs, which proxies log.
     maxItems: BATCH_CALLS_MAX,
     maxURLLength: URL_CHARS_MAX,
+    fetch: (url, options) => fetch(url, options as RequestInit).then(reportUnconfirmed),
     headers: ({ opList }) => ({
       'x-sealgate-request': 'page',
       // Session calls always apply to the present, whichever moment is being viewed.
@@ -107,8 +125,12 @@ export const api = createTRPCClient<AdminRouter>({
     confirmationLink('ends-downgrade'),
     confirmationLink('needs-confirmation'),
     rateLimitLink,
-    // The menu's counters may wait for an unreachable gateway, which must not delay the page's own calls.
-    splitLink({ condition: ({ path }) => path === 'status.counters', true: batchLink(), false: batchLink() }),
+    // These counts may wait for an unreachable gateway, which must not delay the page's own calls.
+    splitLink({
+      condition: ({ path }) => path === 'status.counters' || path === 'status.otherGateways',
+      true: batchLink(),
+      false: batchLink(),
+    }),
   ],
 });
 

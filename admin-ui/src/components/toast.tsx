@@ -3,8 +3,9 @@
 import { Affix, Notification, Stack } from '@mantine/core';
 import { IconAlertTriangle, IconCheck } from '@tabler/icons-react';
 import i18next from 'i18next';
-import { useSyncExternalStore } from 'react';
+import { useEffect, useSyncExternalStore } from 'react';
 import { useTranslation } from 'react-i18next';
+import { onUnconfirmedChange } from '#ui/api/client.ts';
 import { errorText } from '#ui/api/error-text.ts';
 
 const AUTO_DISMISS_MS = 5_000;
@@ -25,8 +26,9 @@ function setToasts(next: typeof toasts): void {
 
 const dismiss = (id: number): void => setToasts(toasts.filter((item) => item.id !== id));
 
-/** A success message disappears by itself; a warning stays until the user closes it. */
+/** A success message disappears by itself; a warning stays until the user closes it, and is not repeated meanwhile. */
 export function toast(text: string, tone?: 'warn'): void {
+  if (tone === 'warn' && toasts.some((item) => item.isWarning && item.text === text)) return;
   const id = ++lastId;
   setToasts([...toasts, { id, text, isWarning: tone === 'warn' }]);
   if (tone !== 'warn') setTimeout(() => dismiss(id), AUTO_DISMISS_MS);
@@ -35,8 +37,15 @@ export function toast(text: string, tone?: 'warn'): void {
 /** Reports the failure of a control that has no room for an error notice. */
 export const toastError = (error: unknown): void => toast(errorText(error, i18next.t), 'warn');
 
+function warnOfUnconfirmedChange(gateways: readonly string[], stopsMessages: boolean): void {
+  const params = { names: gateways.join(', '), count: gateways.length };
+  const warning = i18next.t('otherGateways.unconfirmed', params);
+  toast(stopsMessages ? `${warning} ${i18next.t('otherGateways.mayDeliver', params)}` : warning, 'warn');
+}
+
 export function Toasts() {
   const { t } = useTranslation();
+  useEffect(() => onUnconfirmedChange(warnOfUnconfirmedChange), []);
   const visibleToasts = useSyncExternalStore(subscribe, () => toasts);
   return (
     <Affix position={{ bottom: 20, right: 20 }} zIndex={400}>

@@ -12,6 +12,7 @@ import { followTlsRoots } from '#node/platform/levels/tls-roots.ts';
 import { type Command, type CommandContext, UsageError } from './core/command.ts';
 import { failureMessage } from './core/errors.ts';
 import { describeInvalid } from './core/invalid-input.ts';
+import { createUnconfirmedWarner } from './core/other-gateways.ts';
 import { render } from './core/output.ts';
 import { pointInTimeValue, replayTo } from './core/point-in-time.ts';
 import { describeSystemUser } from './core/system-user.ts';
@@ -41,7 +42,16 @@ export async function runCommand(name: string, command: Command, argv: readonly 
     const at = pointInTime && formatPointInTime(pointInTime);
     const operator = readCredentials(globals);
     input = readInput();
-    const api = createApi(createAdminClient(layout, operator, at, confirmNewFormat, describeSystemUser()));
+    const api = createApi(
+      createAdminClient(
+        layout,
+        operator,
+        at,
+        confirmNewFormat,
+        describeSystemUser(),
+        createUnconfirmedWarner(),
+      ),
+    );
     const { json } = globals;
     const context: CommandContext = {
       layout,

@@ -16,10 +16,13 @@ import {
   BODY_BYTES_MAX,
   CODE_HEADER,
   KEEP_FORMAT_HEADER,
+  MAY_DELIVER_HEADER,
   REQUEST_HEADER,
   REQUEST_TOO_LARGE,
   SYSTEM_USER_HEADER,
+  UNCONFIRMED_HEADER,
 } from '#node/admin/server/api/request-guard.ts';
+import type { UnconfirmedChange } from '#node/admin/server/api/unconfirmed-change.ts';
 import { isWitness } from '#node/cluster/membership/cluster-file.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
@@ -103,7 +106,8 @@ export interface OperatorPassword {
 
 /**
  * `at`: the point in time that every call refers to. `confirmNewFormat` is called with a warning before a change that rules
- * out a downgrade, and rejects to prevent it. `user` is the system user to name in the audit log.
+ * out a downgrade, and rejects to prevent it. `user` is the system user to name in the audit log. `onUnconfirmed` is called
+ * after a change that some gateways lack.
  */
 export function createAdminClient(
   layout: Layout,
@@ -111,6 +115,7 @@ export function createAdminClient(
   at: string | null = null,
   confirmNewFormat?: (warning: string) => Promise<void>,
   user: string | null = null,
+  onUnconfirmed?: (change: UnconfirmedChange) => void,
 ): AdminClient {
   const basicCredentials =
     operator && Buffer.from(`${operator.name}:${operator.password}`, 'utf8').toString('base64');
@@ -132,6 +137,8 @@ export function createAdminClient(
       const onError = ({ syscall }: NodeJS.ErrnoException): void =>
         reject(method === 'POST' && syscall !== 'connect' ? outcomeUnknownError() : noGatewayError(layout));
       const outgoing = request({ socketPath: layout.webSocket, method, path, headers }, (response) => {
+        const gateways = response.headers[UNCONFIRMED_HEADER]?.toString().split(', ');
+        if (gateways) onUnconfirmed?.({ gateways, stopsMessages: MAY_DELIVER_HEADER in response.headers });
         const chunks: Buffer[] = [];
         response.on('data', (chunk: Buffer) => chunks.push(chunk));
         response.on('error', onError);

@@ -58,6 +58,7 @@ import { createGoLiveChecklist } from '#node/admin/features/monitoring/checklist
 import { configurationAlerts } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
 import type { LocalReports } from '#node/admin/features/monitoring/reports/local-reports.ts';
 import { reportsService } from '#node/admin/features/monitoring/reports/reports-service.ts';
+import { createGatewayCountsService } from '#node/admin/features/monitoring/status/gateway-counts.ts';
 import { statusService } from '#node/admin/features/monitoring/status/status-service.ts';
 import { contactService } from '#node/admin/features/partners/contact/contact-service.ts';
 import { pdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
@@ -271,6 +272,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
   const webmail = webmailService({ ...deps, traces: trace });
   const services = {
     status,
+    gatewayCounts: createGatewayCountsService(deps),
     alerts: createAlertsService(deps),
     checklist: checklist.service,
     reports: reportsService(deps),

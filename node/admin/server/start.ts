@@ -17,6 +17,7 @@ import { isAlertLeader } from '#node/admin/features/monitoring/alerts/alert-lead
 import { createAlertMonitor, createAlertsJob } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
 import { createLocalReports, reportHandlers } from '#node/admin/features/monitoring/reports/local-reports.ts';
 import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
+import { gatewayCountsHandler } from '#node/admin/features/monitoring/status/local-counts.ts';
 import { createLocalRecords, createRecordReader } from '#node/admin/features/policy/records/record-reader.ts';
 import { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { endpointsHandler } from '#node/admin/features/system/endpoints/known-gateways.ts';
@@ -56,6 +57,7 @@ import { openJournal } from '#node/storage/trace/journal.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { ACCESS_RULES } from './admin-router.ts';
 import { withDowngradeGuard } from './api/downgrade-guard.ts';
+import { createChangeWatcher } from './api/unconfirmed-change.ts';
 import { createAdminJobs } from './jobs.ts';
 import { startPublicServer } from './publications.ts';
 import { createServices } from './services.ts';
@@ -113,7 +115,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const localReports = createLocalReports(reportCounters, (address) =>
     models.users.findOrganisation(address),
   );
-  const gateways = shutdown.add(createOtherGateways(cluster));
+  const gateways = shutdown.add(createOtherGateways(cluster, peerProxy));
   const queryGateways = createGatewayQuerier(traces, peerProxy, gateways);
   shutdown.add(await serveDeliveries(layout, queryGateways, log));
   const localQueue = createLocalQueue({ ...deps, journal, quarantine, traces });
@@ -178,6 +180,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     ...checklist.peerHandlers,
     ...reportHandlers(localReports),
     ...queueHandlers(localQueue),
+    gatewayCountsHandler(services),
     endpointsHandler(context),
     alertEmailHandler(mailDeps),
   ]);
@@ -193,6 +196,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     trace,
     publications,
     forOrganisation,
+    watchChange: createChangeWatcher(serverDeps),
     flow: traces.flow,
     uiRoot,
   });

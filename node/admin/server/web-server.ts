@@ -27,9 +27,12 @@ import {
   findRejection,
   IDLE_HEADER,
   KEEP_FORMAT_HEADER,
+  MAY_DELIVER_HEADER,
   SYSTEM_USER_HEADER,
+  UNCONFIRMED_HEADER,
 } from '#node/admin/server/api/request-guard.ts';
 import { createSecurityLog, type SecurityLog } from '#node/admin/server/api/security-log.ts';
+import type { ChangeWatcher } from '#node/admin/server/api/unconfirmed-change.ts';
 import { serveRestApi } from '#node/admin/server/rest/rest-server.ts';
 import { mayReadMetrics } from '#node/admin/server/rest/token-caller.ts';
 import { type PublicationFinder, servePublications } from '#node/partners/key-server/serve-publications.ts';
@@ -61,6 +64,8 @@ export interface WebDeps {
   readonly flow: Pick<MailFlowCounters, 'totals'>;
   readonly signIn: SessionDeps;
   readonly publications: PublicationFinder;
+  /** Without it, responses do not say which gateways lack a change. */
+  readonly watchChange?: ChangeWatcher;
   /** The folder of the built admin UI; defaults to the one in this tree. */
   readonly uiRoot?: string | undefined;
   /** The services for one organisation's operators. */
@@ -126,7 +131,10 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
     limits: rateLimiter,
     describe: async () => (await import('./describe-api.ts')).describeApi(),
     isSignedIn: async (request) => (await cookies.resolveCaller(request)) !== null,
-    createContext: (caller, request) => createRequestContext(api, caller, request),
+    createContext: (caller, request, reply) => ({
+      ...createRequestContext(api, caller, request),
+      confirmChange: createChangeConfirmer(api, reply),
+    }),
   });
   servePublications(browserApp, '/crl/*', deps.publications);
   const { mailbox } = deps.services;
@@ -247,6 +255,7 @@ function serveApi(app: FastifyInstance, auth: RequestAuth, deps: ApiDeps, rateLi
           const caller = await auth.resolveCaller(req);
           return {
             ...createRequestContext(deps, caller, req),
+            confirmChange: createChangeConfirmer(deps, res),
             token: auth.readToken(req),
             setToken: (token) => auth.setToken(res, token),
             countCall(procedure) {
@@ -285,6 +294,23 @@ function createRequestContext(deps: ApiDeps, caller: Caller | null, request: Fas
     token: null,
     forCaller: (otherCaller) => createRequestContext(deps, otherCaller, request),
     setToken: () => {},
+  };
+}
+
+/** Reports in headers, which leaves the response of each procedure as it is. */
+function createChangeConfirmer(
+  { watchChange }: ApiDeps,
+  reply: FastifyReply,
+): NonNullable<AdminContext['confirmChange']> {
+  return async (run) => {
+    if (!watchChange) return run();
+    const { result, findUnconfirmed } = await watchChange(run);
+    if (!result.ok) return result;
+    const { gateways, stopsMessages } = await findUnconfirmed();
+    if (gateways.length === 0) return result;
+    reply.header(UNCONFIRMED_HEADER, gateways.join(', '));
+    if (stopsMessages) reply.header(MAY_DELIVER_HEADER, '1');
+    return result;
   };
 }
 

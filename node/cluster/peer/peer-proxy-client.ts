@@ -29,6 +29,8 @@ export interface PeerProxyPort extends ForwardingPort {
   getDrainState(request: { node: string }): DrainState | null;
   /** Returns the gateway's messages that have no copy, or null if it does not respond. */
   listUncopied(request: { node: string }): UncopiedMessages | null;
+  /** Returns whether the gateway has stored the event at this position within the timeout. */
+  waitUntilStored(request: { node: string; position: bigint; timeoutMs: number }): boolean;
   /** Returns the latest probe of each other gateway. */
   probes(): readonly Probe[];
 }
@@ -41,6 +43,7 @@ export interface PeerProxyClient {
   adminRequest(node: string, query: string, timeoutMs: number): Promise<string | null>;
   getDrainState(node: string): Promise<DrainState | null>;
   listUncopied(node: string): Promise<UncopiedMessages | null>;
+  waitUntilStored(node: string, position: bigint): Promise<boolean | null>;
   probes(): Promise<readonly Probe[] | null>;
   close(): void;
 }
@@ -62,6 +65,8 @@ export function createPeerProxyClient(layout: Layout): PeerProxyClient {
     adminRequest: (node, query, timeoutMs) => call('adminRequest', { node, query, timeoutMs }, timeoutMs),
     getDrainState: (node) => call('getDrainState', { node }, PEER_QUERY_TIMEOUT_MS),
     listUncopied: (node) => call('listUncopied', { node }, UNCOPIED_TIMEOUT_MS),
+    waitUntilStored: (node, position) =>
+      call('waitUntilStored', { node, position, timeoutMs: PEER_QUERY_TIMEOUT_MS }, PEER_QUERY_TIMEOUT_MS),
     probes: () => call('probes', null, 0),
     close: () => ipc.close(),
   };

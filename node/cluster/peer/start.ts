@@ -10,7 +10,7 @@ import { createClusterClient } from '#node/cluster/administration/client.ts';
 import { readFormerCertificates } from '#node/cluster/membership/authorities/former-certificates.ts';
 import { loadGatewayTls } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { segmentsRoute } from '#node/cluster/membership/generation/log-segments.ts';
+import { segmentsRoute, waitUntilStored } from '#node/cluster/membership/generation/log-segments.ts';
 import { createPeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { startPeerServer } from '#node/cluster/peer/link/peer-server.ts';
 import { requestDrain } from '#node/cluster/shadow/protocol/drain-protocol.ts';
@@ -78,6 +78,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       adminRequest: (request) => sendAdminRequest(client, request),
       getDrainState: ({ node }) => requestDrain(client, node),
       listUncopied: ({ node }) => fetchUncopied(client, node),
+      waitUntilStored: (request) => waitUntilStored(client, request),
       probes: async () => probes.latest(),
       forwardHsmOperation: (request) =>
         requestHsmOperation(client, candidateGateways(currentView()), request),

@@ -11,14 +11,16 @@ import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { type ClusterView, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
-import { isSystemMailId } from '#node/storage/spool/spool-id.ts';
+import { isSpoolId, isSystemMailId } from '#node/storage/spool/spool-id.ts';
+import { DeliveryList } from './duplicates/delivery-list.ts';
+import { DuplicateFinder } from './duplicates/duplicate-finder.ts';
 import { createAdoptionCleanup } from './holder/adoption-cleanup.ts';
 import { createHolderSide, type HolderSide } from './holder/holder-side.ts';
 import { DrainTrigger } from './owner/drain-trigger.ts';
 import { createHolderReachability, createLostHolderDetector } from './owner/holder-availability.ts';
 import { findOriginalFile } from './owner/local-messages.ts';
 import { createOwnerSide } from './owner/owner-side.ts';
-import { serveProgress } from './owner/progress-server.ts';
+import { type DeliveredNotification, serveProgress } from './owner/progress-server.ts';
 import { type ShadowCounts, writeCounts } from './protocol/counts-file.ts';
 import { drainRoute } from './protocol/drain-protocol.ts';
 import { readBootId } from './protocol/fence-file.ts';
@@ -27,6 +29,7 @@ import type { ShadowPorts, SidePorts } from './protocol/shadow-ports.ts';
 import { uncopiedRoute } from './protocol/uncopied.ts';
 
 const TICK_MS = 250;
+const DUPLICATES_TICK_MS = 1000;
 const SWEEP_INTERVAL_MS = 30_000;
 
 export interface Shadow {
@@ -42,7 +45,6 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   mkdirSync(layout.shadow, { recursive: true, mode: FOLDER_MODE });
   let view: ClusterView | null = null;
   let adopted = 0;
-  let possibleDuplicates = 0;
   const sharedPorts: SidePorts = {
     ...ports,
     view: () => view,
@@ -68,9 +70,18 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     relinquish: (ids) => ownSpool.relinquish(ids),
     onRestored: () => reconciler.scheduleReconcile(),
   });
-  const onPossibleDuplicates = (count: number): void => {
-    possibleDuplicates += count;
-  };
+  const deliveryList = new DeliveryList(layout.shadowDeliveries);
+  const duplicates = new DuplicateFinder({
+    list: deliveryList,
+    client: ports.client,
+    otherGateways: () => (view ? listOtherGateways(view).map(({ node }) => node) : []),
+    isOutOfContact: (node) =>
+      !view?.quorum ||
+      ownSpool.isReturning ||
+      ports.isUnresponsive(node) ||
+      !view.members.some((member) => member.node === node && member.alive),
+    nowMs: Date.now,
+  });
   const owner = createOwnerSide(sharedPorts, {
     takeOver: (node) => holder.takeover.takeOver(node),
     async retainMessages(node, ids) {
@@ -78,7 +89,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
       if (state !== null && state.owner === view?.self)
         await holder.getOwnerJournal(node).recordAdopted(ids, state.epoch, state.owner, state.epoch - 1);
     },
-    onPossibleDuplicates,
+    onPossibleDuplicates: (ids, formerMember) => duplicates.addSuspects(ids, formerMember),
     isAlone: () => holder.standby.isAlone,
     isUnclaimed: (id) => holder.standby.isUnclaimed(id),
   });
@@ -95,8 +106,18 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     (node) => reconciler.onHolderLost(node),
     () => reconciler.scheduleReconcile(),
   );
+  function onDelivered({ spoolId: id, queueId, to }: DeliveredNotification): void {
+    ownSpool.onDelivered(id);
+    const message = registry.get(id);
+    if (message?.neverCopied || message?.reportQueueIds.has(queueId)) return;
+    if (!isSpoolId(id) || owner.mode() === 'off' || view?.members.length === 1) return;
+    // The gateway that accepted an adopted message may have delivered it without being able to say so.
+    const isAdopted = !id.startsWith(`${view?.self}.`);
+    duplicates.onDelivered({ id, to, holder: isAdopted ? null : (message?.holder ?? null) });
+  }
   const servers = await serveProgress({
     ...owner,
+    onDelivered,
     layout,
     log,
     isRequired: () => owner.mode() === 'require',
@@ -125,7 +146,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
     heldFor: holder.store.countsByOwner(),
     ...holder.standby.status(),
     adopted,
-    possibleDoubles: possibleDuplicates,
+    ...duplicates.counts(),
     returning: ownSpool.isReturning || ownSpool.isHandingBack,
     leaving: drain.isDraining,
     refusing: isSuperseded() || (owner.mode() === 'require' && reachability.noneReachable),
@@ -177,12 +198,15 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
   const tickers = [
     poll(TICK_MS, tick, onError),
     poll(TICK_MS, tickPair, onError),
+    poll(DUPLICATES_TICK_MS, () => duplicates.save(), onError),
+    poll(DUPLICATES_TICK_MS, () => duplicates.compareWhenDue(), onError),
     poll(SWEEP_INTERVAL_MS, holder.sweepNotes, onError),
   ];
 
   return {
     routes: [
       ...holder.routes,
+      deliveryList.route,
       drainRoute(drain),
       uncopiedRoute({ uncopied, lacksOriginal: (id) => reconciler.lacksOriginal(id) }),
     ],
@@ -197,6 +221,8 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
       owner.notifier.stop();
       await servers.stop();
       reconciler.saveProgress();
+      await duplicates.save().catch(onError);
+      await deliveryList.close();
       await owner.originals.stop();
       await holder.stop();
     },

@@ -120,6 +120,9 @@ const LAYOUT_FATES: Readonly<Record<LayoutPath, FileFate>> = {
   tlsReported: machine('Each gateway reports on its own connections'),
   shadow: replicated('Copies of messages. Their owners make new ones'),
   shadowCounts: cache('Counted again'),
+  shadowDeliveries: machine(
+    'What this gateway delivered around an outage. It serves only to report duplicates',
+  ),
 
   trace: MIXED,
   traceReplicas: HISTORY,

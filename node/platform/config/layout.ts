@@ -233,6 +233,8 @@ function buildPaths(root: string) {
     shadow: path('shadow'),
     /** The number of copies. Written by `peer`, read by `web`. */
     shadowCounts: path('shadow', 'counts.json'),
+    /** Deliveries that another gateway may have repeated. Only `peer`. */
+    shadowDeliveries: path('shadow', 'deliveries.jsonl'),
     /** Copies of other gateways' traces, one folder per gateway. Written by `peer`, read by `web`. */
     traceReplicas: path('trace-copies'),
     /** Demo mode only: the sample recipient's keys, and their public parts for `protect`. Written by `mailbox`. */

@@ -33,6 +33,7 @@ const COPIES: ShadowCounts = {
   takenOver: 0,
   adopted: 4,
   possibleDoubles: 0,
+  duplicates: { confirmed: 0, ids: [] },
   returning: false,
   leaving: false,
   refusing: false,

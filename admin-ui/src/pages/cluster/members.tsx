@@ -14,6 +14,7 @@ import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
 import { formatNumber } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
+import { TextLink } from '#ui/components/links.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { LoadFailure } from '#ui/components/query-result.tsx';
@@ -222,6 +223,13 @@ function CopiesCard() {
           </DataListEntry>
         ))}
       </DataList>
+      <Stack gap={2} mah={240} style={{ overflowY: 'auto' }}>
+        {copies.duplicates.ids.map((spoolId) => (
+          <TextLink key={spoolId} size="sm" className="sg-long" to="/mails/$spoolId" params={{ spoolId }}>
+            {spoolId}
+          </TextLink>
+        ))}
+      </Stack>
     </Surface>
   );
 }

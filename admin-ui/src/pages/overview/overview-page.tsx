@@ -14,6 +14,7 @@ import { actionProps } from '#ui/components/buttons.tsx';
 import { PageHeader, Surface } from '#ui/components/layout.tsx';
 import { ButtonLink } from '#ui/components/links.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { useOtherGateways } from '#ui/components/other-gateways.tsx';
 import { type Period, PeriodSelect } from '#ui/components/period-select.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText } from '#ui/components/text.tsx';
@@ -81,11 +82,14 @@ export function OverviewPage() {
   );
 }
 
-/** The overall status. Active alerts are left out, because they have their own banners. */
+/** The overall status. This gateway's active alerts are left out, because they have their own banners. */
 function Health({ overview: { status, alarms: alerts } }: { overview: Overview }) {
   const { t } = useTranslation();
   const demoNote = status.tryOut ? t('overview.tryOut') : undefined;
-  if (status.hasMailDomain && alerts.length === 0)
+  const troubled = useOtherGateways({ topic: 'status' }).flatMap(({ name, counts }) =>
+    counts?.alerts ? [{ name, count: counts.alerts }] : [],
+  );
+  if (status.hasMailDomain && alerts.length === 0 && troubled.length === 0)
     return (
       <Notice tone="good" title={t('overview.healthy')}>
         {demoNote}
@@ -94,6 +98,11 @@ function Health({ overview: { status, alarms: alerts } }: { overview: Overview }
   return (
     <>
       {demoNote && <Notice tone="calm">{demoNote}</Notice>}
+      {troubled.map((gateway) => (
+        <Notice key={gateway.name} tone="warn" title={t('otherGateways.hasAlerts', gateway)} compact>
+          {t('otherGateways.details')}
+        </Notice>
+      ))}
       {!status.hasMailDomain && (
         <Notice tone="warn" title={t('overview.notReady')}>
           {t('overview.noDomain')} <AlertLink page="/domains" />

@@ -14,7 +14,7 @@ import {
   required,
   UsageError,
 } from '../core/command.ts';
-import { listRows } from '../core/handlers.ts';
+import { listRows, withOtherGateways } from '../core/handlers.ts';
 import { formatProblem, formatTime, plural, printable, singleLines, table } from '../core/output.ts';
 import { decimal, omitUndefined, orNull, serverValidated, valueType } from '../core/values.ts';
 
@@ -160,15 +160,18 @@ export const commands: Commands = {
 
   'connection-rules rejected': command({
     summary: 'List recently rejected connections, commands and messages',
-    run: listRows(fetchRejections, {
-      time: (r) => formatTime(r.atMs),
-      client: (r) => r.peer,
-      listener: (r) => r.listener,
-      'sender or command': (r) => r.sender,
-      recipient: (r) => r.recipient,
-      reply: (r) => r.reply,
-      rule: (r) => r.rule,
-    }),
+    run: withOtherGateways(
+      'rejections',
+      listRows(fetchRejections, {
+        time: (r) => formatTime(r.atMs),
+        client: (r) => r.peer,
+        listener: (r) => r.listener,
+        'sender or command': (r) => r.sender,
+        recipient: (r) => r.recipient,
+        reply: (r) => r.reply,
+        rule: (r) => r.rule,
+      }),
+    ),
   }),
 
   'connection-rules limits': command({

@@ -14,7 +14,7 @@ import {
   UsageError,
   type Values,
 } from '../core/command.ts';
-import { mutate } from '../core/handlers.ts';
+import { mutate, withOtherGateways } from '../core/handlers.ts';
 import { flatten, formatTime, table } from '../core/output.ts';
 import {
   digits,
@@ -97,7 +97,7 @@ export const commands: Commands = {
   'devices list': command({
     summary: 'List devices and recently rejected attempts',
     supportsAt: true,
-    async run({ api, print }) {
+    run: withOtherGateways('devices', async ({ api, print }) => {
       const state = await api.devices.list.query();
       const hasSubmission = state.door; // Whether a submission listener is configured (legacy name).
       print(
@@ -126,7 +126,7 @@ export const commands: Commands = {
           '!  devices cannot authenticate: receive.submission is not set in sealgate.yaml',
         ],
       );
-    },
+    }),
   }),
 
   'devices add': command({

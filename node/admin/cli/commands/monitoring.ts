@@ -6,7 +6,8 @@ import { readConfigText } from '#node/platform/config/read-config-text.ts';
 import { isWebmailOnly } from '#node/platform/config/webmail-only.ts';
 import { formatAlertLines } from '../core/alert-lines.ts';
 import { arg, type Commands, command, flag, option, optionalReason, UsageError } from '../core/command.ts';
-import { listRows, mutate } from '../core/handlers.ts';
+import { listRows, mutate, withOtherGateways } from '../core/handlers.ts';
+import { describeOtherGateway } from '../core/other-gateways.ts';
 import { formatTime, indent, printable, table } from '../core/output.ts';
 import { base64File, omitUndefined, serverValidated } from '../core/values.ts';
 import { formatLimit } from './connection-rules.ts';
@@ -16,7 +17,8 @@ import { showWitnessStatus } from './witness-status.ts';
 export const commands: Commands = {
   status: command({
     summary: 'Show the health of this gateway and what needs attention',
-    details: 'Exits with 1 if an alert is active.',
+    details:
+      'Also sums up each other gateway of the cluster. Exits with 1 if an alert is active on this one.',
     async run(context) {
       const { api, layout, print } = context;
       if (isWebmailOnly(layout)) return (await import('./webmail-only.ts')).showWebmailOnly(context);
@@ -28,8 +30,10 @@ export const commands: Commands = {
         spool.freeBytes < spool.freeBytesMin ? 'changes may fail: the disk is full' : 'accepts changes';
       // This comes from the event log. The rest of the status matters most when the log is unavailable.
       const masterKey = log && (await fetchMasterKey(api).catch(nullIfFailed));
+      const otherGateways =
+        status.cluster && (await api.status.otherGateways.query({ topic: 'status' }).catch(nullIfFailed));
       print(
-        { ...overview, keyHome: masterKey }, // legacy name
+        { ...overview, otherGateways: otherGateways ?? [], keyHome: masterKey }, // legacy name
         `${status.node} (${status.hostname}), Sealgate ${status.version}`,
         table(status.processes, { process: (p) => p.name, state: (p) => p.state, '': (p) => p.detail }),
         `log    ${log ? `position ${log.head}, ${log.writable ? changes : `no changes can be made: ${log.reason}`}` : 'unreachable'}`,
@@ -38,6 +42,10 @@ export const commands: Commands = {
         `queue  ${queue.waiting} waiting, ${queue.deferred} deferred`,
         copies &&
           `copies ${copies.mirrored} messages have a second copy, ${copies.unmirrored} have none; ${copies.held} copies kept for other gateways, ${copies.adopted} messages taken over since the last start`,
+        copies?.duplicates.ids.map(
+          (id, i) => `twice  ${id}${i < copies.duplicates.confirmed ? '' : ' (not confirmed)'}`,
+        ),
+        otherGateways?.map((row) => `others ${describeOtherGateway('status', row)}`),
         status.limits.map(
           ({ name, value, inSettings }) =>
             `limit  ${name}: ${formatLimit(value)}, set in the event log (sealgate.yaml: ${formatLimit(inSettings)})`,
@@ -53,16 +61,19 @@ export const commands: Commands = {
   'alerts list': command({
     summary: 'List the alerts this gateway has raised, newest first',
     details: '`sealgate status` shows the active ones.',
-    run: listRows(
-      (api) => api.alarms.history.query(),
-      {
-        'since (UTC)': (a) => formatTime(a.sinceMs),
-        ended: (a) => formatTime(a.endedAtMs),
-        severity: (a) => a.severity,
-        alert: (a) => a.code,
-        '': (a) => a.sentence,
-      },
-      'No alerts have been raised.',
+    run: withOtherGateways(
+      'alerts',
+      listRows(
+        (api) => api.alarms.history.query(),
+        {
+          'since (UTC)': (a) => formatTime(a.sinceMs),
+          ended: (a) => formatTime(a.endedAtMs),
+          severity: (a) => a.severity,
+          alert: (a) => a.code,
+          '': (a) => a.sentence,
+        },
+        'No alerts have been raised.',
+      ),
     ),
   }),
 

@@ -23,7 +23,7 @@ import {
   UsageError,
   variadicArg,
 } from '../core/command.ts';
-import { type Columns, flatten, formatTime, plural, table } from '../core/output.ts';
+import { type Columns, flatten, formatTime, plural, singleLines, table } from '../core/output.ts';
 import {
   followCursor,
   listOptions,
@@ -43,8 +43,23 @@ const bounceText = option('TEXT', 'Explanation to include in the bounce', '');
 const describeUnreachable = (name: string): string =>
   `!  ${name} is not responding: its messages are listed only after another gateway has taken them over.`;
 
+type ClusterList = Output<'queue.heldEverywhere' | 'queue.queuedEverywhere'>;
+
+/** For a list of this gateway's messages: says on standard error how many the other gateways have. */
+function noteMessagesElsewhere({ otherGateways, silent: unreachableGateways }: ClusterList): void {
+  const notes = singleLines(
+    otherGateways.map(({ name, total, unread }) => [
+      total > 0 &&
+        `!  ${name} has ${plural(total, 'more message')}; add --all-gateways to list the whole cluster.`,
+      unread > 0 && `!  ${name} has ${plural(unread, 'message')} that its send process has not read yet.`,
+    ]),
+    unreachableGateways.map(describeUnreachable),
+  );
+  for (const note of notes) console.error(note);
+}
+
 /** Fetches the rows of the queue or the quarantine, with notes on what is missing from them. */
-async function fetchMessages<Result extends Output<'queue.heldEverywhere' | 'queue.queuedEverywhere'>>(
+async function fetchMessages<Result extends ClusterList>(
   all: boolean,
   fetchPage: (paging: { after: string | null; limit: number; isExport?: true }) => Promise<Result>,
 ) {
@@ -89,6 +104,7 @@ async function listLocalQueue({ api, print }: CommandContext, all: boolean): Pro
         `!  ${plural(messageCount, 'message is', 'messages are')} waiting and will be retried automatically: ${reason}`,
     ),
   );
+  noteMessagesElsewhere(await api.queue.queuedEverywhere.query({ limit: 1 }));
 }
 
 const SKIP_REASONS: Readonly<Record<string, string>> = {
@@ -224,6 +240,12 @@ export const commands: Commands = {
         state: input.onHold ? 'stopped' : null,
         isHereOnly: !input.allGateways,
       } as const;
+      const noteOthers = async (): Promise<void> => {
+        if (input.allGateways) return;
+        noteMessagesElsewhere(
+          await api.queue.queuedEverywhere.query({ ...filters, isHereOnly: false, limit: 1 }),
+        );
+      };
       if (input.byDomain) {
         if (input.sort || input.descending)
           throw new UsageError('--by-domain always sorts by the number of messages');
@@ -246,7 +268,8 @@ export const commands: Commands = {
           hasMoreDomains && 'showing the domains with the most messages; use --domain for others',
           unreachableGateways.map(describeUnreachable),
         ]);
-        return printRows(context, domains, lines, notes);
+        printRows(context, domains, lines, notes);
+        return noteOthers();
       }
       const order = sortOrder(input);
       const { rows, notes, isCluster } = await fetchMessages(all, (paging) =>
@@ -254,6 +277,7 @@ export const commands: Commands = {
       );
       const lines = table(rows, { ...QUEUE_COLUMNS, gateway: isCluster && ((r) => r.gateway) });
       printRows(context, rows, lines, notes);
+      return noteOthers();
     },
   }),
 
@@ -326,6 +350,10 @@ export const commands: Commands = {
         gateway: isCluster && ((r) => r.gateway),
       });
       printRows(context, rows, lines, notes);
+      if (input.allGateways) return;
+      noteMessagesElsewhere(
+        await context.api.queue.heldEverywhere.query({ ...filters, isHereOnly: false, limit: 1 }),
+      );
     },
   }),
 

@@ -19,6 +19,7 @@ import {
   required,
   UsageError,
 } from '../core/command.ts';
+import { noteOtherGateways } from '../core/other-gateways.ts';
 import { type Columns, type Lines, plural, singleLines, table } from '../core/output.ts';
 import { integer, oneOf, passwordFile } from '../core/values.ts';
 
@@ -114,7 +115,8 @@ export const commands: Commands = {
   'tls results': command({
     summary: "Show the TLS results of this gateway's outgoing connections",
     options: { days: option(integer(1, 30), 'Number of days to cover', '7') },
-    async run({ api, print }, input) {
+    async run(context, input) {
+      const { api, print } = context;
       const result = await api.tlsOut.statistics.query(input);
       const { domains, succeeded, failed } = result;
       print(
@@ -123,6 +125,7 @@ export const commands: Commands = {
         domains.length > 0 && table(domains, RESULT_COLUMNS),
         result.isCut && `showing the ${domains.length} domains with the most failures and connections`,
       );
+      await noteOtherGateways(context, { topic: 'tlsResults', ...input });
       return failed === 0;
     },
   }),
@@ -131,7 +134,8 @@ export const commands: Commands = {
     summary: 'Summarise the TLS reports that others sent about your mail servers',
     details: 'Only reports that passed through this gateway are included.',
     options: { days: option(integer(1, 366), 'Number of days to cover', '7') },
-    async run({ api, print }, input) {
+    async run(context, input) {
+      const { api, print } = context;
       const rows = await api.tlsOut.reported.query(input);
       print(
         rows,
@@ -142,6 +146,7 @@ export const commands: Commands = {
               'reported by': (r) => `${r.by.join(', ')}${r.isUnproven ? ' (not verified)' : ''}`,
             }),
       );
+      await noteOtherGateways(context, { topic: 'tlsReports', ...input });
       return rows.every(({ failed }) => failed === 0);
     },
   }),

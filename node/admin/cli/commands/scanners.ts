@@ -1,6 +1,6 @@
 /** `sealgate scanners`: the virus scanners in the setting `scan.scanners`. */
 import { type Commands, command } from '../core/command.ts';
-import { listRows } from '../core/handlers.ts';
+import { listRows, withOtherGateways } from '../core/handlers.ts';
 import { printable } from '../core/output.ts';
 
 const NO_SCANNER_HINT =
@@ -19,15 +19,18 @@ const ENCRYPTED_OFFICE_NOTE =
 export const commands: Commands = {
   'scanners list': command({
     summary: 'List the virus scanners, with their state and results since the last start',
-    run: listRows(async (api) => (await api.scanners.state.query()).scanners, {
-      scanner: (r) => r.name,
-      state: (r) => (r.problem ? `${r.state}: ${r.problem}` : r.state),
-      weaknesses: (r) => r.weaknesses.join(', '),
-      clean: (r) => r.counts.clean,
-      infected: (r) => r.counts.infected,
-      unscannable: (r) => r.counts.unscannable,
-      failed: (r) => r.counts.failed,
-    }),
+    run: withOtherGateways(
+      'scanners',
+      listRows(async (api) => (await api.scanners.state.query()).scanners, {
+        scanner: (r) => r.name,
+        state: (r) => (r.problem ? `${r.state}: ${r.problem}` : r.state),
+        weaknesses: (r) => r.weaknesses.join(', '),
+        clean: (r) => r.counts.clean,
+        infected: (r) => r.counts.infected,
+        unscannable: (r) => r.counts.unscannable,
+        failed: (r) => r.counts.failed,
+      }),
+    ),
   }),
 
   'scanners test': command({

@@ -1,6 +1,7 @@
 /** Ready-made `run` functions for the commands that call a single procedure. */
 import type { Api } from '#node/admin/client/api.ts';
 import type { CommandContext } from './command.ts';
+import { type CountsTopic, noteOtherGateways } from './other-gateways.ts';
 import { type Columns, table } from './output.ts';
 
 /** Prints the result of a query as a table, or `emptyMessage` if it is given and there are no rows. */
@@ -12,6 +13,14 @@ export function listRows<Row>(
   return async ({ api, print }: CommandContext): Promise<void> => {
     const rows = await query(api);
     print(rows, rows.length === 0 && emptyMessage !== undefined ? emptyMessage : table(rows, columns));
+  };
+}
+
+/** For a `run` that shows this gateway's part of a topic: adds a note on what the other gateways have. */
+export function withOtherGateways(topic: CountsTopic, run: (context: CommandContext) => Promise<void>) {
+  return async (context: CommandContext): Promise<void> => {
+    await run(context);
+    await noteOtherGateways(context, { topic });
   };
 }
 

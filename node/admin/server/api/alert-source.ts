@@ -181,7 +181,7 @@ const KINDS: Readonly<Record<AlertCode, AlertKind>> = {
     '/cluster',
     'cluster drain {{gateway}} --cancel --reason "back in service"',
   ),
-  'possible-doubles': gatewayAlert('/cluster'),
+  'possible-doubles': clusterAlert('/cluster'),
   'webmail-away': gatewayAlert('/webmail'),
   'webmail-strange': gatewayAlert('/webmail', 'webmail remove {{name}}, then webmail add'),
   'webmail-damaged': gatewayAlert('/webmail'),

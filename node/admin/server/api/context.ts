@@ -60,6 +60,10 @@ export interface AdminContext {
   readonly token: string | null;
   /** Counts the call, and throws if it exceeds the rate limit. Absent on the local socket, and where it is already counted. */
   readonly countCall?: (procedure: { name: string; expensive?: true | undefined }) => void;
+  /** Runs a change and, if it succeeds, tells the client which gateways lack it. Absent in a nested call. */
+  readonly confirmChange?: <Result extends { readonly ok: boolean }>(
+    run: () => Promise<Result>,
+  ) => Promise<Result>;
   /** The context of the same request for another caller, limited to that caller's organisation. */
   forCaller(caller: Caller): AdminContext;
   /** Sets the response's session cookie; null removes it. */

@@ -1,11 +1,13 @@
 /**
  * Sends requests to the cluster's other gateways through `peer`. A standalone gateway has none.
  *
- * A gateway that times out counts as unreachable. One that the majority knows to be down is not contacted.
+ * A gateway that times out counts as unreachable. One that is known to be down is not contacted: the majority knows
+ * that from its lease, and a gateway without a majority from its last probe.
  */
 
 import { LOG_FORMAT } from '#domain/kernel/log-format.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { type ClusterPort, type ClusterView, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 import type { ServiceDeps } from './service-deps.ts';
 
@@ -30,7 +32,10 @@ export interface OtherGateways {
   close(): void;
 }
 
-export function createOtherGateways(cluster: Pick<ClusterPort, 'follow'>): OtherGateways {
+export function createOtherGateways(
+  cluster: Pick<ClusterPort, 'follow'>,
+  peerProxy: Pick<PeerProxyClient, 'probes'>,
+): OtherGateways {
   let view: ClusterView | null = null;
   const subscription = cluster.follow((latest) => {
     view = latest;
@@ -51,9 +56,13 @@ export function createOtherGateways(cluster: Pick<ClusterPort, 'follow'>): Other
     async queryAll(query) {
       if (view === null || view.mode === 'single') return [];
       const { quorum } = view;
+      const others = listOtherGateways(view);
+      const probes = quorum ? null : await peerProxy.probes();
       return Promise.all(
-        listOtherGateways(view).map(async ({ node, name, alive, maxLogFormat }) => {
-          const isDown = quorum && !alive;
+        others.map(async ({ node, name, alive, maxLogFormat }) => {
+          const isDown = quorum
+            ? !alive
+            : probes?.some((probe) => probe.node === node && !probe.isResponsive);
           return {
             node,
             name,

@@ -17,6 +17,10 @@ export const CODE_HEADER = 'x-sealgate-code';
 export const AT_HEADER = 'x-sealgate-at';
 /** Refuses a change that would raise the log format, so that the client can warn first (downgrade-guard.ts). */
 export const KEEP_FORMAT_HEADER = 'x-sealgate-keep-format';
+/** In the response to a change: the comma-separated names of the gateways that lack it (unconfirmed-change.ts). */
+export const UNCONFIRMED_HEADER = 'x-sealgate-unconfirmed';
+/** Accompanies UNCONFIRMED_HEADER if those gateways may still deliver a message that the change has stopped. */
+export const MAY_DELIVER_HEADER = 'x-sealgate-may-deliver';
 
 /** The system user who runs the command line. Trusted only on its socket. */
 export const SYSTEM_USER_HEADER = 'x-sealgate-system-user';

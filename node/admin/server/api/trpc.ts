@@ -195,6 +195,11 @@ const withLogFormatKept = t.middleware(({ ctx, meta, next }) =>
   meta?.isMutation && ctx.keepsLogFormat ? runKeepingLogFormat(() => next()) : next(),
 );
 
+/** A sign-in is no change of the operator's, and an anonymous caller must not learn about the cluster. */
+const withConfirmation = t.middleware(({ ctx, meta, next }) =>
+  ctx.confirmChange && meta?.access !== 'public' ? ctx.confirmChange(() => next()) : next(),
+);
+
 export const router = t.router;
 
 const checkedProcedure = t.procedure
@@ -204,7 +209,7 @@ const checkedProcedure = t.procedure
   .use(withPastView)
   .use(withLogFormatKept)
   .use(withGuard);
-const loggedProcedure = t.procedure.use(withLogLine).concat(checkedProcedure);
+const loggedProcedure = t.procedure.use(withLogLine).concat(checkedProcedure).use(withConfirmation);
 
 /** Starts a procedure that changes nothing. */
 export const queryProcedure = (declaration: ReadDeclaration) =>

@@ -29,7 +29,7 @@ export interface RestDeps {
   readonly log: Log;
   readonly warn: SecurityLog;
   readonly limits: CallLimits;
-  createContext(caller: Caller, request: FastifyRequest): AdminContext;
+  createContext(caller: Caller, request: FastifyRequest, reply: FastifyReply): AdminContext;
   /** For the OpenAPI document, which the admin UI links to. */
   isSignedIn(request: FastifyRequest): Promise<boolean>;
 }
@@ -87,7 +87,7 @@ export function serveRestApi(app: FastifyInstance, deps: RestDeps): void {
     });
     api.all(`${API_ROOT}/*`, { bodyLimit: BODY_BYTES_MAX, onRequest: authorize }, async (request, reply) => {
       const { auth, procedure } = authorized.get(request)!;
-      const { json, isReplay } = await callProcedure(deps, auth, procedure, request);
+      const { json, isReplay } = await callProcedure(deps, auth, procedure, request, reply);
       if (isReplay) reply.header('idempotent-replayed', 'true');
       return reply.type('application/json').send(json);
     });
@@ -99,11 +99,12 @@ async function callProcedure(
   { caller, token }: TokenCaller,
   procedure: Procedure,
   request: FastifyRequest,
+  reply: FastifyReply,
 ): Promise<{ json: string; isReplay: boolean }> {
   const input = request.body ?? {};
   if (procedure.input === null && JSON.stringify(input) !== '{}')
     throw new Problem('invalid-input', `${procedure.name} takes no input.`);
-  const context = deps.createContext(caller, request);
+  const context = deps.createContext(caller, request, reply);
   const run = async (): Promise<string> => JSON.stringify((await procedure.call(context, input)) ?? null);
   const header = request.headers['idempotency-key'];
   if (header === undefined || !procedure.isMutation) return { json: await run(), isReplay: false };

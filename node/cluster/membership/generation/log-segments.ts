@@ -4,6 +4,7 @@
  *
  * The body is a gzipped record list (record-list.ts). The receiver verifies the chain and the signatures.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import type { Position } from '#consensus/event-log.ts';
@@ -16,6 +17,7 @@ const SEGMENT_EVENTS = 10_000;
 const SEGMENT_BYTES = 16 * 1024 * 1024; // Four ledger chunks. Several copies are in memory at once.
 const SEGMENT_BYTES_MAX = SEGMENT_BYTES + 8 * 1024 * 1024; // The last chunk may exceed the limit.
 const SEGMENT_TIMEOUT_MS = 60_000; // Allows for 16 MB over a slow link between sites.
+const STORED_POLL_MS = 25; // A healthy gateway stores an event within milliseconds.
 
 const compress = promisify(gzip) as (data: Buffer, options: { level: number }) => Promise<Buffer>;
 const decompress = promisify(gunzip) as (
@@ -71,4 +73,24 @@ export async function* fetchLogRecords(
       next += 1n;
     }
   }
+}
+
+/** Resolves to whether that gateway has stored the event at `position` before the time is up. Never rejects. */
+export async function waitUntilStored(
+  client: Pick<PeerClient, 'request'>,
+  { node, position, timeoutMs }: { node: string; position: Position; timeoutMs: number },
+): Promise<boolean> {
+  const deadlineMs = performance.now() + timeoutMs;
+  try {
+    for (let pauseMs = STORED_POLL_MS; performance.now() < deadlineMs; pauseMs += STORED_POLL_MS) {
+      const path = `/log/segments/${position}` as const;
+      const { status, body } = await client.request(node, { method: 'GET', path, timeoutMs });
+      if (status !== 200) return false;
+      if ((await decompress(body, { maxOutputLength: SEGMENT_BYTES_MAX })).length > 0) return true;
+      await sleep(pauseMs);
+    }
+  } catch {
+    // It is unreachable.
+  }
+  return false;
 }

@@ -5,7 +5,7 @@ import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 
 /** The first path segment of every route, by HTTP method. Routes may only be added, because other gateways may run an earlier release. */
 interface RoutePrefixes {
-  GET: 'conversations' | 'drain' | 'generation' | 'log' | 'probe' | 'trace' | 'uncopied';
+  GET: 'conversations' | 'deliveries' | 'drain' | 'generation' | 'log' | 'probe' | 'trace' | 'uncopied';
   POST: 'generation' | 'join' | 'resident-key' | 'shadow' | 'waiting';
   PUT: 'conversations' | 'shadow' | 'trace';
 }

@@ -58,7 +58,7 @@ export interface DrainPorts {
   /** Triggers a search for messages that finished without a notification. */
   readonly scheduleReconcile: () => void;
   /** Counts messages that another gateway may deliver too. */
-  readonly onPossibleDuplicates: (count: number) => void;
+  readonly onPossibleDuplicates: (ids: readonly string[], formerMember: string) => void;
   /** The message cannot be copied, so it must be delivered from here. */
   readonly lacksOriginal: (id: string) => boolean;
   /** Whether another gateway currently accepts copies. */
@@ -256,7 +256,7 @@ export class Drain {
         { holder, mails: ids.length - taken.length },
         'a gateway that has left may have taken messages: they may arrive twice',
       );
-      onPossibleDuplicates(ids.length - taken.length);
+      onPossibleDuplicates([...new Set(ids).difference(new Set(taken))], holder);
     }
     await relinquish(taken);
     const takenIds = new Set(taken);

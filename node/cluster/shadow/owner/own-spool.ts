@@ -69,7 +69,7 @@ export interface OwnSpoolPorts extends PromiseRequestsPorts {
   readonly takeOver: (node: string) => Promise<boolean>;
   /** Keeps these messages here even if that gateway adopted them. It learns this when it returns. */
   readonly retainMessages: (node: string, ids: readonly string[]) => Promise<void>;
-  readonly onPossibleDuplicates: (count: number) => void;
+  readonly onPossibleDuplicates: (ids: readonly string[], formerMember?: string) => void;
   /** Called when everything on disk is known to be ours. Earlier copies become void once the holders learn that. */
   readonly onReturned: () => void;
   readonly isCopyingDisabled: () => boolean;
@@ -270,16 +270,16 @@ export class OwnSpool {
     return !isRegistryComplete() || message?.holder !== null || mayHaveUnknownCopy(id);
   }
 
-  /** Call after a delivery. Counts the message once if a gateway that claimed the spool meanwhile can have it too. */
+  /** Call after a delivery. Reports the message once if a gateway that claimed the spool meanwhile can have it too. */
   onDelivered(id: string): void {
     const { registry, isUnclaimed, nowNs, marginMs, onPossibleDuplicates } = this.#ports;
     const isOwned = nowNs() - BigInt(marginMs) * NS_PER_MS < this.#ownedUntilNs() && !this.isInDoubt(id);
     const message = registry.get(id);
-    // The previous owner of an unclaimed message counts it, once it knows whether both have sent it.
+    // The previous owner of an unclaimed message reports it, once it knows whether both have sent it.
     if (isOwned || !message || message.isPossibleDuplicate || !this.#mayHaveCopy(id) || isUnclaimed(id))
       return;
     message.isPossibleDuplicate = true;
-    onPossibleDuplicates(1);
+    onPossibleDuplicates([id]);
   }
 
   /** Requests promises only if the lease was not renewed in time, because a promise also keeps the holders from taking over. */
@@ -397,7 +397,7 @@ export class OwnSpool {
     if (takenOver.includes(false) || this.#waitedMs < this.#ports.graceMs) return null;
     const retained = oldIds.filter((id) => !adopted.has(id));
     for (const node of unresponsive) await this.#ports.retainMessages(node, retained);
-    this.#ports.onPossibleDuplicates(retained.length);
+    this.#ports.onPossibleDuplicates(retained);
     return adopted;
   }
 

@@ -19,6 +19,8 @@ import type { OwnerSide } from './owner-side.ts';
 
 const READ_BUFFER_BYTES = 64 * 1024; // A small read-ahead keeps memory use low with eight large messages at once.
 
+export type DeliveredNotification = Extract<ProgressNotification, { type: 'delivered' }>;
+
 export interface ProgressServerPorts
   extends Pick<OwnerSide, 'registry' | 'copier' | 'ownSpool' | 'fence' | 'reconciler' | 'drain'> {
   readonly layout: Layout;
@@ -29,6 +31,8 @@ export interface ProgressServerPorts
   /** Whether no other gateway responds. */
   readonly lacksReplicaTarget: () => boolean;
   readonly isSuperseded: () => boolean;
+  /** Called while the registry still has the message. */
+  readonly onDelivered: (notification: DeliveredNotification) => void;
   readonly log: Log;
 }
 
@@ -73,7 +77,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
 
   function applyNotifications(notifications: readonly ProgressNotification[]): void {
     for (const notification of notifications) {
-      if (notification.type === 'delivered') ownSpool.onDelivered(notification.spoolId);
+      if (notification.type === 'delivered') ports.onDelivered(notification);
       const result = registry.apply(notification);
       if (result === 'done') {
         changed.delete(notification.spoolId);

@@ -46,7 +46,7 @@ export interface StandbyCheckPorts {
   /** An operator has deleted, bounced or released part of the message. */
   readonly hasOperatorActions: (id: string) => Promise<boolean>;
   readonly relinquish: (ids: readonly string[]) => Promise<void>;
-  readonly onPossibleDuplicates: (count: number) => void;
+  readonly onPossibleDuplicates: (ids: readonly string[]) => void;
   /** Called when the last message has one owner again. Those kept here have lost their copy. */
   readonly onSettled: () => void;
   readonly log: Log;
@@ -69,8 +69,6 @@ export class StandbyCheck {
   readonly #ports: StandbyCheckPorts;
   readonly #checks = new Map<string, PeerCheck>();
   readonly #running = new Map<string, Promise<void>>();
-  /** Messages that both gateways have finished. A decision can be repeated, but they are counted once. */
-  readonly #duplicates = new Set<string>();
   #lastTickNs: bigint;
 
   constructor(ports: StandbyCheckPorts) {
@@ -209,9 +207,7 @@ export class StandbyCheck {
       if (mayBeMissing(node, id)) relinquishedIds.push(id);
       else if (local === 'finished') {
         keptIds.push(id);
-        if (remote !== 'finished' || this.#duplicates.has(id)) continue;
-        this.#duplicates.add(id);
-        onPossibleDuplicates(1);
+        if (remote === 'finished') onPossibleDuplicates([id]);
       } else if (remote === 'finished') relinquishedIds.push(id);
       else {
         const shouldKeep =

@@ -31,8 +31,12 @@ const countsSchema = z.object({
   takenOver: countSchema.default(0),
   /** Messages adopted from failed gateways since `peer` started. */
   adopted: countSchema,
-  /** Messages sent since `peer` started that another gateway may send too. */
+  /** Messages that were delivered twice in the last 24 hours, or may have been, if the other gateway cannot be asked. */
   possibleDoubles: countSchema,
+  /** How many of those are `confirmed` by both gateways, and the IDs of up to 500, the confirmed ones first. */
+  duplicates: z
+    .object({ confirmed: countSchema, ids: z.array(z.string()) })
+    .default({ confirmed: 0, ids: [] }),
   /** The spool was taken over while this gateway was offline, and ownership of its messages is not settled yet. */
   returning: z.boolean(),
   /** The gateway accepts no mail and is handing over its messages before it leaves the cluster. */

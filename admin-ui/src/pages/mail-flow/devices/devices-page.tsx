@@ -23,6 +23,7 @@ import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
+import { OtherGatewaysNotice } from '#ui/components/other-gateways.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
 import { Caption, Hint, StatusBadge } from '#ui/components/text.tsx';
@@ -58,6 +59,7 @@ export function DevicesPage() {
   return (
     <>
       <PageHeader title={t('devices.title')} lead={t('devices.lead')} actions={addButton} />
+      <OtherGatewaysNotice topic="devices" />
       <QueryResult query={query}>
         {({
           devices,

@@ -8,6 +8,7 @@ import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { PageHeader } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { OtherGatewaysNotice } from '#ui/components/other-gateways.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import type { Field } from '#ui/components/record.ts';
 import { type RecordList, RecordTable } from '#ui/components/record-list.tsx';
@@ -112,6 +113,7 @@ function ScannerStates() {
         ) : (
           <>
             {!isUsed && <Notice tone="warn">{t('scanners.unused')}</Notice>}
+            <OtherGatewaysNotice topic="scanners" />
             <DataTable
               name={t('scanners.status')}
               title={t('scanners.status')}

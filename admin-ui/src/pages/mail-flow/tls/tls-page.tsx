@@ -17,6 +17,7 @@ import { Card, EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx'
 import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
+import { OtherGatewaysNotice } from '#ui/components/other-gateways.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import {
   BodyText,
@@ -53,6 +54,7 @@ export function TlsPage() {
         </WithSettings>
       )}
       <CheckCard />
+      <OtherGatewaysNotice topic="tlsResults" days={STATISTICS_DAYS} />
       <QueryResult query={query}>
         {({ succeeded, failed, domains, isCut: isTruncated, reports }) => (
           <Surface title={t('tlsOut.lastDays', { count: STATISTICS_DAYS })} flush>
@@ -85,6 +87,7 @@ export function TlsPage() {
           </Surface>
         )}
       </QueryResult>
+      <OtherGatewaysNotice topic="tlsReports" days={REPORTED_DAYS} />
       <ReceivedReportsCard />
     </>
   );

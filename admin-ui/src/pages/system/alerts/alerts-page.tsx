@@ -14,6 +14,7 @@ import { dialogTexts, ReasonButton } from '#ui/components/form-dialog.tsx';
 import { PageHeader, Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
+import { OtherGatewaysNotice } from '#ui/components/other-gateways.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { SidePanel } from '#ui/components/side-panel.tsx';
 import { BodyText, Hint, LongText, RowTitle, StatusBadge, type Tone } from '#ui/components/text.tsx';
@@ -38,6 +39,7 @@ export function AlertsPage() {
       <PageHeader title={t('alarms.title')} lead={t('alarms.lead')} actions={addButton} />
       <Stack gap="lg">
         {can('status.overview') && <ActiveAlerts />}
+        {can('alarms.history') && <OtherGatewaysNotice topic="alerts" />}
         <Surface title={t('alarms.channels')} flush>
           <QueryResult query={query}>
             {(rows) => <ChannelTable channels={rows} onEdit={setEditing} />}

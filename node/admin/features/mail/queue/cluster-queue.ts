@@ -19,6 +19,7 @@ import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
+import { markMessageStopped } from '#node/admin/server/api/unconfirmed-change.ts';
 import { PEER_ACTION_TIMEOUT_MS } from '#node/cluster/peer/peer-proxy-client.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { sumCommandResults } from '#node/storage/queue/queue-command.ts';
@@ -41,7 +42,9 @@ import {
   type QueueRefusal,
 } from './queue-protocol.ts';
 import type {
+  ActionRequest,
   ActionResult,
+  GatewayTotals,
   MissingGateways,
   QuarantineList,
   QueuedList,
@@ -52,6 +55,15 @@ import { mergeQueueLists } from './queued-messages.ts';
 const LEGACY_ROWS_MAX = 500;
 const PREVIEW_TIMEOUT_MS = 90_000; // Includes decrypting the message and reading its attachments.
 const ACTION_CONCURRENCY = 25; // Each waits about half a second for its outcome.
+
+/** The actions after which a message must not be delivered. */
+const STOPPING_ACTIONS: ReadonlySet<string> = new Set<ActionRequest['act']>([
+  'stop',
+  'remove',
+  'giveBack',
+  'drop',
+  'sendBack',
+]);
 
 /** Resolves to null if there is no response. */
 export type QueryQueue = (node: string, query: string, timeoutMs: number) => Promise<string | null>;
@@ -107,7 +119,7 @@ export function createClusterQueue(
     local: List,
     responses: readonly GatewayList<Response>[],
     extractList: (response: Response) => List | null,
-  ): MissingGateways & { lists: NamedList<List>[] } {
+  ): MissingGateways & GatewayTotals & { lists: NamedList<List>[] } {
     const lists = [{ name: gateways.isStandalone ? '' : gateways.self().name, list: local }];
     const unreachable: string[] = [];
     const partial: string[] = [];
@@ -117,7 +129,12 @@ export function createClusterQueue(
       else lists.push({ name, list: isPage ? list : { ...list, next: null } });
       if (list && !isPage && list.total > list.rows.length) partial.push(name);
     }
-    return { lists, silent: unreachable, partial };
+    const otherGateways = lists.slice(1).map(({ name, list }) => ({
+      name,
+      total: list.total,
+      unread: 'fresh' in list ? list.fresh : 0,
+    }));
+    return { lists, silent: unreachable, partial, otherGateways };
   }
 
   async function locate(location: 'queued' | 'held', input: string): Promise<LocatedMessage> {
@@ -167,9 +184,12 @@ export function createClusterQueue(
     if (request.act === 'retry' && preserveQuarantine && (await isQuarantined(located)))
       throw new AdminRefusal('not-allowed', 'queue.inQuarantine');
     const resolved = { ...request, id: located.id };
-    if (located.node === null) return localQueue.act(resolved, actor);
-    const response = await queryOwner(located, ACT_ON_MESSAGE, { request: resolved, by: actor });
-    return response.outcome;
+    const outcome =
+      located.node === null
+        ? await localQueue.act(resolved, actor)
+        : (await queryOwner(located, ACT_ON_MESSAGE, { request: resolved, by: actor })).outcome;
+    if (STOPPING_ACTIONS.has(request.act)) markMessageStopped();
+    return outcome;
   };
 
   return {
@@ -190,6 +210,7 @@ export function createClusterQueue(
           sendRequest(peerClient, node, ACT_ON_DOMAIN, { request, by: actor }, PEER_ACTION_TIMEOUT_MS),
         ),
       ]);
+      if (STOPPING_ACTIONS.has(request.act)) markMessageStopped();
       const results = [{ name: gateways.self().name, messages: local }];
       const unreachable: string[] = [];
       for (const { name, response } of responses) {

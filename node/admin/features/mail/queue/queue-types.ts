@@ -56,6 +56,16 @@ export interface MissingGateways {
   readonly partial: readonly string[];
 }
 
+/** How a cluster-wide list is spread over the gateways. */
+export interface GatewayTotals {
+  /** For each other gateway that responded: its matching messages, and those that it cannot list yet. */
+  readonly otherGateways: readonly {
+    readonly name: string;
+    readonly total: number;
+    readonly unread: number;
+  }[];
+}
+
 /** All filters must match. Text filters are case-insensitive substrings; empty or null matches anything. */
 export interface QueuedQuery extends CursorRequest {
   /** Words, each of which must occur in the ID, an address or the last reply, or be one of `encryptedTo`. */
@@ -95,7 +105,8 @@ export interface QueuedList<Row = QueuedRow> extends CursorPage<Row> {
 /** The queues of all gateways. */
 export interface ClusterQueueList
   extends QueuedList<QueuedRow & { readonly gateway: string }>,
-    MissingGateways {}
+    MissingGateways,
+    GatewayTotals {}
 
 /** A quarantined message, or its copy for some recipients, waiting for a key or an operator. */
 export interface QuarantineRow {
@@ -148,7 +159,8 @@ export interface QuarantineList<Row = QuarantineRow> extends CursorPage<Row> {
 /** The quarantine of all gateways. */
 export interface ClusterQuarantineList
   extends QuarantineList<QuarantineRow & { readonly gateway: string }>,
-    MissingGateways {}
+    MissingGateways,
+    GatewayTotals {}
 
 /**
  * `release` applies the rules again. `pastRule` does so without the rule that quarantined the message. `sendBack`

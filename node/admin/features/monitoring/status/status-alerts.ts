@@ -17,6 +17,7 @@ import { webmailAlerts } from './webmail-health.ts';
 const MEGABYTE = 1024 * 1024;
 const FREE_BYTES_WARN = 1024 * MEGABYTE; // Ten messages of the maximum size, which leaves time to free up space.
 const QUEUE_OLD_MS = HOUR_MS; // Longer than greylisting lasts (RFC 6647 §5).
+const NAMED_DUPLICATES_MAX = 10; // The status lists more.
 const REVOCATION_FAILED = formatReason(createReason('step.revocation-unknown', { cause: '' })).trim();
 /** The causes of `mails-waiting` that have texts of their own. */
 const WAIT_CAUSES = { reader: READER_NOT_STARTED, revocation: REVOCATION_FAILED, scan: SCAN_PENDING };
@@ -104,7 +105,13 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
   if (copies?.returning) raise('amber', 'spool-returning');
   if (copies?.leaving) raise('amber', 'gateway-leaving', { gateway: status.node });
   if (copies && copies.possibleDoubles > 0) {
-    raise('amber', 'possible-doubles', { count: copies.possibleDoubles });
+    const { possibleDoubles: count, duplicates } = copies;
+    const ids = duplicates.ids.slice(0, NAMED_DUPLICATES_MAX).join(', ');
+    const facts = { count, ids: count > NAMED_DUPLICATES_MAX ? `${ids}, …` : ids };
+    raise('amber', 'possible-doubles', {
+      ...facts,
+      ...(duplicates.confirmed === count && { context: 'confirmed' }),
+    });
   }
   if (status.webmail) alerts.push(...webmailAlerts(status.webmail, nowMs));
   return alerts.sort(criticalFirst);

@@ -1,7 +1,9 @@
 /** Procedures for the gateway's health: processes, queues and alerts. */
 
+import { TRPCError } from '@trpc/server';
 import { queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { isClusterAlert } from './cluster-alerts.ts';
+import { countsRequestSchema, TOPIC_PROCEDURES } from './gateway-counts.ts';
 import { loadMenuCounters } from './menu-counters.ts';
 import { allAlerts } from './status-alerts.ts';
 import type { GatewayStatus } from './status-types.ts';
@@ -25,6 +27,19 @@ export const statusRouter = router({
     supportsPastView: false,
     discloses: 'nothing',
   }).query(({ ctx }) => loadMenuCounters(ctx)),
+  /** What the other gateways have of a topic that each gateway keeps for itself. */
+  otherGateways: queryProcedure({
+    access: 'signed-in',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  })
+    .input(countsRequestSchema.strict())
+    .query(({ ctx, input }) => {
+      if (!ctx.caller?.procedures.has(TOPIC_PROCEDURES[input.topic]))
+        throw new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow this' });
+      return ctx.services.gatewayCounts.list(input);
+    }),
   overview: queryProcedure({
     access: 'signed-in',
     scope: 'gateway',

@@ -305,12 +305,15 @@ describe('the message search', () => {
       alive: true,
       maxLogFormat,
     }));
-    const cluster = createOtherGateways({
-      follow(onView) {
-        onView({ mode: 'voter', self: 'n0', quorum: true, members } as unknown as ClusterView);
-        return { stop() {} } as never;
+    const cluster = createOtherGateways(
+      {
+        follow(onView) {
+          onView({ mode: 'voter', self: 'n0', quorum: true, members } as unknown as ClusterView);
+          return { stop() {} } as never;
+        },
       },
-    });
+      { probes: async () => [] },
+    );
     const town = scopedTo(['town.example'], createGatewayQuerier(gateways[0]!, { trace }, cluster));
     const plain = { search: '', state: null, before: null, limit: 5 };
     const { rows, next, silent } = await listMessages(town, plain);

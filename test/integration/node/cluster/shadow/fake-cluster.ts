@@ -290,7 +290,8 @@ export class FakeCluster {
     if (!routes || !this.#names.includes(from) || this.#cutLinks.has([from, to].sort().join(' '))) {
       throw new PeerError('unreachable', `${to} is out of reach`, true);
     }
-    const [prefix, ...path] = options.path.slice(1).split('/');
+    const [pathname = '', search] = options.path.split('?');
+    const [prefix, ...path] = pathname.slice(1).split('/');
     if (options.path === '/shadow/unclaimed' && this.earlierReleases.has(from))
       throw new PeerError('unreachable', 'an earlier release does not ask');
     const route = routes.find(
@@ -301,7 +302,7 @@ export class FakeCluster {
     const answer = await route.handle({
       from,
       path,
-      query: new URLSearchParams(),
+      query: new URLSearchParams(search),
       headers: options.headers ?? {},
       body: body instanceof Readable ? body : Readable.from(body ? [Buffer.from(body)] : []),
     });

@@ -1,6 +1,7 @@
 /** A pair without a witness: the standby takes over the messages of a silent voter, and the two settle when they meet again. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { prepareHandBack } from '#node/cluster/shadow/hand-back.ts';
 import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
@@ -161,9 +162,48 @@ describe('the standby of a pair', { concurrency: true }, () => {
     const owners = [untouched, partly, stopped, ofStandby].map((id) => world.ownerOf(id).node);
     assert.deepEqual(owners, ['b', 'a', 'a', 'a']);
     assert.deepEqual(listQuarantineEntries(world.cluster.at('b').layout), []);
-    assert.equal(world.cluster.at('a').shadow.counts().possibleDoubles, 1);
+    await world.until(
+      () => world.cluster.at('a').shadow.counts().possibleDoubles === 0,
+      'deleted on both sides',
+    );
     await world.drain('b');
     await world.drain('a');
+  });
+
+  it('names the same duplicates as the voter, whoever accepted them and however long after the cut', async (t) => {
+    const world = await pairOf(t, AFTER_MS);
+    const early = await world.accept('a', LATER);
+    const split = await world.accept('a', LATER, LATER_TOO);
+    const ofStandby = await world.accept('b', LATER);
+    const late = await world.accept('b', LATER);
+    const deliver = (node: string, spoolId: string, to = LATER): Promise<void> =>
+      world.cluster.at(node).tell({ type: 'delivered', spoolId, queueId: `${spoolId}.0`, to: [to] });
+    const bothName = (...ids: string[]): Promise<void> =>
+      world.until(
+        () =>
+          world.running.every(({ shadow }) => {
+            const { possibleDoubles, duplicates } = shadow.counts();
+            return isDeepStrictEqual(
+              [possibleDoubles, duplicates.confirmed, duplicates.ids.toSorted()],
+              [ids.length, ids.length, ids.toSorted()],
+            );
+          }),
+        'other duplicates',
+      );
+    await deliver('a', early); // The cut is not noticed yet.
+    cutLine(world);
+    await untilOn(world, 'b', [early, split]);
+    await untilOn(world, 'a', [ofStandby, late]);
+    for (const id of [early, split, ofStandby, late]) await deliver('b', id);
+    await deliver('a', ofStandby);
+    await deliver('a', split, LATER_TOO);
+    assert.deepEqual(standbyOf(world).duplicates, { confirmed: 0, ids: [ofStandby, late] });
+    await world.stop('b');
+    await world.start('b');
+    healLine(world);
+    await bothName(early, ofStandby);
+    await deliver('a', late);
+    await bothName(early, ofStandby, late);
   });
 
   it('takes over in a cut only what was waiting when it began', async (t) => {

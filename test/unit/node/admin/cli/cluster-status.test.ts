@@ -106,6 +106,7 @@ describe('without a majority', () => {
       held: 7,
       adopted: 0,
       possibleDoubles: 0,
+      duplicates: { confirmed: 0, ids: [] },
       takenOver: 0,
       returning: false,
       leaving: false,

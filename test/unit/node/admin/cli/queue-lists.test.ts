@@ -11,6 +11,7 @@ const pageOf = (row: object, silent: string[] = []): object => ({
   total: 1,
   silent,
   partial: [],
+  otherGateways: [],
 });
 const QUARANTINED = {
   holdId: 'h',
@@ -55,6 +56,29 @@ it('names the rule that has quarantined a message', async () => {
 });
 
 it('does not call the messages of a failed gateway missing', async () => {
-  const { text } = await runWith(() => pageOf(QUARANTINED, ['gw-1']), 'quarantine');
+  const { text } = await runWith(() => pageOf(QUARANTINED, ['gw-1']), 'quarantine', '--all-gateways');
   assert.match(text, /gw-1 is not responding: .* only after another gateway has taken them over/);
+});
+
+it("says on standard error how many matching messages the other gateways have, and lists only this one's", async (t) => {
+  const error = t.mock.method(console, 'error', () => {});
+  const otherGateways = [
+    { name: 'gw-2', total: 11, unread: 0 },
+    { name: 'gw-4', total: 0, unread: 0 },
+  ];
+  const respond = (_: string, { isHereOnly, sender }: { isHereOnly: boolean; sender: string }) => {
+    assert.equal(sender, 'a@b.example');
+    const empty = { ...pageOf({}), rows: [], domains: [] };
+    return isHereOnly ? empty : { ...pageOf(QUARANTINED, ['gw-3']), otherGateways };
+  };
+  for (const words of [['quarantine'], ['queue'], ['queue', '--by-domain']]) {
+    error.mock.resetCalls();
+    const { text, isOk } = await runWith(respond, ...words, '--from', 'a@b.example');
+    assert.deepEqual([text.split('\n').length, isOk], [1, true]);
+    const notes = error.mock.calls.map((call) => call.arguments[0]).join('\n');
+    assert.match(
+      notes,
+      /^! {2}gw-2 has 11 more messages; add --all-gateways .*\n! {2}gw-3 is not responding.*$/,
+    );
+  }
 });

@@ -95,7 +95,7 @@ describe('possible duplicates', () => {
     const { spool } = ownSpool({
       registry,
       isRegistryComplete: () => false,
-      onPossibleDuplicates: (n) => (count += n),
+      onPossibleDuplicates: (ids) => (count += ids.length),
     });
     spool.onView(viewOf(1, 'a'));
     spool.onDelivered(MAIL);

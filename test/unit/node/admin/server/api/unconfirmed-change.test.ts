@@ -1,0 +1,64 @@
+/** Which gateways are named after a call. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { createOtherGateways } from '#node/admin/server/api/other-gateways.ts';
+import { createChangeWatcher, markMessageStopped } from '#node/admin/server/api/unconfirmed-change.ts';
+
+/** This gateway is `self`. `slow` has stored position 10, `down` does not respond, and `fine` has everything. */
+async function watch(
+  quorum: boolean,
+  run: (ledger: { head: bigint; quorumHead: bigint; changes: number }) => void,
+) {
+  const state = { head: 10n, quorumHead: 10n, changes: 0 };
+  const asked: string[] = [];
+  const members = ['self', 'fine', 'slow', 'down', 'witness'].map((node) => ({
+    node,
+    name: node,
+    role: node === 'witness' ? 'witness' : 'voter',
+    alive: node !== 'down' || !quorum,
+  }));
+  const gateways = createOtherGateways(
+    { follow: (onView) => onView({ mode: 'voter', self: 'self', quorum, members } as never) as never },
+    { probes: async () => [{ node: 'down', isResponsive: false }] as never },
+  );
+  const watchChange = createChangeWatcher({
+    gateways,
+    ledger: {
+      head: async (level) => ({ position: level ? state.quorumHead : state.head }) as never,
+      offline: { status: async () => ({ changes: state.changes }) as never },
+    },
+    peerProxy: {
+      async waitUntilStored(node, position) {
+        asked.push(node);
+        return node === 'fine' || position <= 10n;
+      },
+    },
+  });
+  const change = await (await watchChange(async () => run(state))).findUnconfirmed();
+  assert.ok(!asked.includes('down'), 'it waited for a gateway that is known to be down');
+  return change;
+}
+
+it('names nobody after a call that changes nothing', async () => {
+  assert.deepEqual((await watch(true, () => {})).gateways, []);
+});
+
+it('names the gateways that have not stored the event', async () => {
+  assert.deepEqual(await watch(true, (ledger) => ledger.head++), {
+    gateways: ['slow', 'down'],
+    stopsMessages: false,
+  });
+});
+
+it('names all others after a change that was made offline', async () => {
+  assert.deepEqual((await watch(false, (ledger) => ledger.changes++)).gateways, ['fine', 'slow', 'down']);
+});
+
+it('covers a message that another gateway has deleted, and a hold that could not be recorded', async () => {
+  const deleted = await watch(true, (ledger) => {
+    ledger.quorumHead++;
+    markMessageStopped();
+  });
+  assert.deepEqual(deleted, { gateways: ['slow', 'down'], stopsMessages: true });
+  assert.deepEqual(await watch(false, markMessageStopped), { gateways: ['down'], stopsMessages: true });
+});

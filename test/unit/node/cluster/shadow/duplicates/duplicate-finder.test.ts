@@ -1,0 +1,82 @@
+/** Two gateways compare their deliveries. */
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { it, type TestContext } from 'node:test';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import type { PeerRequest } from '#node/cluster/peer/link/peer-route.ts';
+import { DeliveryList } from '#node/cluster/shadow/duplicates/delivery-list.ts';
+import { DuplicateFinder } from '#node/cluster/shadow/duplicates/duplicate-finder.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+
+const TO = ['bob@partner.example'];
+
+function pair(t: TestContext) {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-duplicates-'));
+  const state = { nowMs: 1_800_000_000_000, isCut: false };
+  const lists = { a: new DeliveryList(join(folder, 'a')), b: new DeliveryList(join(folder, 'b')) };
+  t.after(async () => {
+    await Promise.all([lists.a.close(), lists.b.close()]);
+    rmSync(folder, { recursive: true });
+  });
+  const finder = (self: 'a' | 'b', other: 'a' | 'b') =>
+    new DuplicateFinder({
+      list: lists[self],
+      otherGateways: () => [other],
+      isOutOfContact: () => state.isCut,
+      nowMs: () => state.nowMs,
+      client: {
+        async request(_, { path }) {
+          if (state.isCut) throw new Error('unreachable');
+          const query = new URLSearchParams(path.split('?')[1]);
+          return (await lists[other].route.handle({ query } as PeerRequest)) as never;
+        },
+      },
+    });
+  const a = finder('a', 'b');
+  const b = finder('b', 'a');
+  async function advance(ms = 30_000): Promise<number[]> {
+    state.nowMs += ms;
+    for (const gateway of [a, b]) await gateway.save();
+    for (const gateway of [a, b]) await gateway.compareWhenDue();
+    return [a, b].map((gateway) => gateway.counts().possibleDoubles);
+  }
+  return { a, b, state, advance, file: join(folder, 'a'), newId: () => newSpoolId('a', 1, state.nowMs) };
+}
+
+it('stores nothing while the holder is in contact', async (t) => {
+  const { a, state, advance, file, newId } = pair(t);
+  a.onDelivered({ id: newId(), to: TO, holder: 'b' });
+  await advance();
+  state.isCut = true;
+  await advance();
+  assert.equal(existsSync(file), false);
+});
+
+it('counts any number of duplicates for a day, and stores no address and nothing for more than a week', async (t) => {
+  const { a, b, advance, file, newId } = pair(t);
+  for (const id of Array.from({ length: 4500 }, newId))
+    for (const gateway of [a, b]) gateway.onDelivered({ id, to: TO, holder: null });
+  assert.deepEqual(await advance(), [4500, 4500]);
+  assert.deepEqual(a.counts(), b.counts());
+  assert.doesNotMatch(readFileSync(file, 'utf8'), /bob/);
+  assert.deepEqual(await advance(DAY_MS), [0, 0]);
+  await advance(6 * DAY_MS);
+  assert.equal(existsSync(file), false);
+  const id = newId();
+  for (const gateway of [a, b]) gateway.onDelivered({ id, to: TO, holder: null });
+  assert.deepEqual(await advance(), [1, 1]);
+});
+
+it('keeps a suspect until the gateway that may have repeated it has responded', async (t) => {
+  const { a, state, advance, newId } = pair(t);
+  state.isCut = true;
+  a.addSuspects([newId()]);
+  a.addSuspects([newId()], 'removed');
+  assert.deepEqual(await advance(), [2, 0]);
+  state.isCut = false;
+  assert.deepEqual(await advance(), [1, 0]);
+  assert.equal(a.counts().duplicates.confirmed, 0);
+  assert.deepEqual(await advance(DAY_MS), [0, 0]);
+});
