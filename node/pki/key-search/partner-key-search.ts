@@ -51,7 +51,7 @@ export interface RefreshedKey {
 }
 
 interface SearchPorts extends OutagePorts {
-  readonly models: Pick<ReadModels, 'keySearch' | 'keyAssignments'>;
+  readonly models: Pick<ReadModels, 'keySearch' | 'keyAssignments' | 'partnerKeys'>;
   readonly keys: Pick<KeysPort, 'openToken'>;
 }
 

@@ -6,8 +6,10 @@
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 import { type LookupRequest, type LookupResult, splitAddress } from './lookup-result.ts';
 import { queryWkd } from './sources.ts';
+import { createWkdImportLookup } from './wkd-domains.ts';
 import { type HistoryLayout, readWkdHistory, type WkdHistory, writeWkdHistory } from './wkd-history.ts';
 
 const RETENTION_MS = 30 * DAY_MS; // After that the directory may have been discontinued.
@@ -25,6 +27,7 @@ const CONTROL_REQUEST = {
 export interface OutagePorts {
   readonly fetch: FetchPort;
   readonly layout: HistoryLayout;
+  readonly models: Pick<ReadModels, 'partnerKeys'>;
   readonly nowMs: () => number;
   readonly log: Pick<Log, 'warn'>;
   /** A web server that the gateway contacts anyway. A new gateway knows no other. */
@@ -33,12 +36,18 @@ export interface OutagePorts {
 
 type WkdLookup = (lookup: LookupRequest) => Promise<LookupResult>;
 
-export function wkdWithOutageDetection({ fetch, layout, nowMs, log, publicHost }: OutagePorts): WkdLookup {
+export function wkdWithOutageDetection(ports: OutagePorts): WkdLookup {
+  const { fetch, layout, models, nowMs, log, publicHost } = ports;
+  const findImportTime = createWkdImportLookup(models, nowMs);
   const history = readWkdHistory(layout);
   let firewallCheck: Promise<boolean> | null = null;
 
   const recent = (list: keyof WkdHistory, ageMs = RETENTION_MS): string[] =>
     history[list].filter(([, atMs]) => nowMs() - atMs < ageMs).map(([name]) => name);
+
+  /** A standby or a replacement has no history of its own, and would otherwise take an outage for "no key". */
+  const hasServedKeys = (domain: string): boolean =>
+    recent('served').includes(domain) || nowMs() - (findImportTime(domain) ?? -Infinity) < RETENTION_MS;
 
   function save(): void {
     try {
@@ -96,7 +105,7 @@ export function wkdWithOutageDetection({ fetch, layout, nowMs, log, publicHost }
           reason: 'every web server refuses the connection; a firewall may block port 443',
         };
     }
-    if (result.kind === 'success' && result.noDirectoryReason && recent('served').includes(domain))
+    if (result.kind === 'success' && result.noDirectoryReason && hasServedKeys(domain))
       return {
         kind: 'unavailable',
         reason: `${result.noDirectoryReason}, although it served keys recently`,

@@ -101,7 +101,7 @@ const LAYOUT_FATES: Readonly<Record<LayoutPath, FileFate>> = {
   spoolOutbox: UNRECORDED,
   pipelineState: machine("The status of this gateway's pipeline"),
   smsUsage: machine('The daily limit applies to each gateway'),
-  wkdHistory: cache('Learned again from lookups'),
+  wkdHistory: cache('Learned again from lookups. The log also tells which directories have supplied keys'),
   seenCas: HISTORY,
   inactiveCertificates: HISTORY,
 

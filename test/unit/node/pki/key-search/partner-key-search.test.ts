@@ -35,6 +35,7 @@ function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks', publicHost: string | nul
     asked: 0,
     url: '',
     timeoutMs: 0,
+    knownKeys: [] as object[],
     answer: async (): Promise<ExchangeResult> => nothing,
   };
   const server = { kind, name: 'Server', ...(kind === 'vks' && { server: 'https://keys.example' }) };
@@ -55,6 +56,7 @@ function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks', publicHost: string | nul
     log: { warn: () => assert.fail('the history was not saved') },
     models: {
       keySearch: { search },
+      partnerKeys: { all: () => stage.knownKeys },
       keyAssignments: { listAddressVariants: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
     } as never,
     fetch: { exchange, lookUpDns } as unknown as FetchPort,
@@ -214,6 +216,26 @@ it('an unexpected result is an outage at a Web Key Directory that has served a k
     stage.nowMs += 30 * 24 * HOUR;
     assert.equal(await lookUp('ben@partner.example'), 'success');
   }
+});
+
+it('a new gateway knows from the event log which Web Key Directories have served keys', async () => {
+  const { stage, restart } = searched('wkd');
+  const key = (origin: string, ...addresses: string[]) => ({
+    origin,
+    importedAtMs: stage.nowMs,
+    facts: { addresses },
+  });
+  stage.knownKeys = [
+    key('wkd', bob),
+    key('mail', 'jo@other.example'),
+    key('wkd', 'jo@other.example', 'jo@third.example'),
+  ];
+  stage.answer = async () => body('<html>');
+  const lookUp = async (address: string) => (await restart().query('Server', address, 1000)).kind;
+  assert.equal(await lookUp('ben@partner.example'), 'unavailable');
+  assert.equal(await lookUp('ann@other.example'), 'success');
+  stage.nowMs += 30 * 24 * HOUR;
+  assert.equal(await lookUp('ben@partner.example'), 'success');
 });
 
 it('a closed port is a failure while web servers that used to respond refuse too', async () => {
