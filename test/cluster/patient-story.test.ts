@@ -4,6 +4,7 @@
  * protected, and she gets a copy under the same password.
  *
  * @exclusive
+ * @story
  */
 
 import assert from 'node:assert/strict';
@@ -14,6 +15,7 @@ import { ScratchCluster } from '#test/support/cluster/run-cluster.ts';
 import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
 import { accessible } from '#test/support/e2e/page-checks.ts';
 import { freePort } from '#test/support/free-port.ts';
+import { assertFilesClassified } from '#test/support/gateway/file-fates.ts';
 import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
 import { extractPdf, extractPdfPassword } from '#test/support/gateway/pdf-partner.ts';
 import { alice, pdfStage } from '#test/support/gateway/pdf-stage.ts';
@@ -139,5 +141,9 @@ describe('a patient', () => {
     assert.deepEqual(own.attachments, ['knee.jpg']);
     const answers = stay.flatMap((g) => g.delivered).filter((mail) => mail.sender === patient);
     assert.equal(answers.length, 1, 'once');
+  });
+
+  it('leaves no file whose fate is undeclared', () => {
+    for (const { layout } of cluster.gateways) assertFilesClassified(layout);
   });
 });

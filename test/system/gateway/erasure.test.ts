@@ -14,6 +14,7 @@ import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { createWebKeysClient } from '#node/pki/keys/client.ts';
 import { listRecordFiles, readRecordLines } from '#node/storage/decisions/record-file.ts';
 import { cli } from '#test/support/cluster/run-cluster.ts';
+import { assertFilesClassified } from '#test/support/gateway/file-fates.ts';
 import { gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
 import type { CapturedMail } from '#test/support/gateway/mail-catcher.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
@@ -241,5 +242,9 @@ describe('an erasure', () => {
     const password = extractPdfPassword(await send(alice, patient, 'webmail'), patient);
     await soon(async () => (await stage.visitor().signIn(patient, password)).status === 303);
     assert.equal((await query<{ rows: unknown[] }>('mails.list', { search: patient })).rows.length, 1);
+  });
+
+  it('leaves no file whose fate is undeclared', () => {
+    assertFilesClassified(stage.gateway.layout);
   });
 });
