@@ -15,6 +15,8 @@ import { watchOfflineConflicts } from '#node/admin/features/mail/queue/offline-c
 import { alertEmailHandler } from '#node/admin/features/monitoring/alerts/alert-emails.ts';
 import { isAlertLeader } from '#node/admin/features/monitoring/alerts/alert-leader.ts';
 import { createAlertMonitor, createAlertsJob } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
+import { createIncidentTracker } from '#node/admin/features/monitoring/incidents/incident-tracker.ts';
+import { createSampler } from '#node/admin/features/monitoring/incidents/sampler.ts';
 import { createLocalReports, reportHandlers } from '#node/admin/features/monitoring/reports/local-reports.ts';
 import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
 import { gatewayCountsHandler } from '#node/admin/features/monitoring/status/local-counts.ts';
@@ -121,8 +123,11 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const localQueue = createLocalQueue({ ...deps, journal, quarantine, traces });
   const queue = createClusterQueue(localQueue, gateways, peerProxy.adminRequest);
   const mailDeps = { ...deps, gateways, peerProxy };
+  const sampler = shutdown.add(createSampler({ ...mailDeps, cluster }));
+  const incidents = createIncidentTracker({ ...mailDeps, takeSample: sampler.takeSample });
   const alertMonitor = createAlertMonitor({
     ...mailDeps,
+    incidents,
     fetch,
     isLeader: () => isAlertLeader(cluster, peerProxy),
   });
@@ -183,6 +188,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     gatewayCountsHandler(services),
     endpointsHandler(context),
     alertEmailHandler(mailDeps),
+    ...incidents.peerHandlers,
   ]);
   shutdown.add(await serveTraces(layout, traces, servePeerRequest, log));
   const getPublishedCas = createPublishedCas(models, nowMs);
@@ -213,9 +219,13 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
       `First sign-in: name ${firstOperator.name}, password ${firstOperator.password} (shown only now)`,
     );
   clearJobFolder(layout.root);
-  const alerts = createAlertsJob(context, alertMonitor, services.status, traces.flow);
+  const alerts = createAlertsJob(context, alertMonitor, services.status, (status, atMs) => {
+    traces.flow.recordQueueAge(atMs, Math.max(0, atMs - (status.queue.oldestMs ?? atMs)));
+    sampler.noteMembers(status.cluster?.members ?? []);
+  });
   const jobs = startJobs(log, [
     alerts,
+    ...incidents.jobs,
     ...sharedSettings.jobs,
     ...addressMonitor.jobs,
     ...rootJobs,

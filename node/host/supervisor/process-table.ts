@@ -25,6 +25,8 @@ interface ProcessRow {
   isEnabled?(settings: Settings, layout: Layout): boolean;
   /** Node.js permission options that limit its file access. If null, it has all the rights of its user. */
   readonly permissions: ((settings: Settings, layout: Layout) => string[]) | null;
+  /** The socket of its heartbeat. If the beats stop, it is restarted. */
+  readonly heartbeat?: keyof Layout & `${string}HeartbeatSocket`;
   /** Probes its socket, port or heartbeat. */
   probe(settings: Settings, layout: Layout): Promise<boolean>;
 }
@@ -73,11 +75,13 @@ const PROCESS_TABLE = {
   send: {
     mailFlowRole: 'deliver',
     permissions: sendPermissions,
+    heartbeat: 'sendHeartbeatSocket',
     probe: (_, layout) => isAlive(layout.sendHeartbeatSocket),
   },
   protect: {
     mailFlowRole: 'accept',
     permissions: null,
+    heartbeat: 'protectHeartbeatSocket',
     probe: (_, layout) => isAlive(layout.protectHeartbeatSocket),
   },
   fetch: { mailFlowRole: 'auxiliary', permissions: null, probe: socketProbe('fetchSocket') },
@@ -129,6 +133,11 @@ export const PROCESS_NAMES = Object.keys(PROCESS_TABLE) as readonly ProcessName[
 const getRow = (name: ProcessName): ProcessRow => PROCESS_TABLE[name];
 
 export const getMailFlowRole = (name: ProcessName): ProcessRow['mailFlowRole'] => getRow(name).mailFlowRole;
+
+export function findHeartbeatSocket(name: ProcessName, layout: Layout): string | null {
+  const { heartbeat } = getRow(name);
+  return heartbeat ? layout[heartbeat] : null;
+}
 
 export const isProcessEnabled = (name: ProcessName, settings: Settings, layout: Layout): boolean =>
   getRow(name).isEnabled?.(settings, layout) ?? true;

@@ -1,5 +1,5 @@
 /**
- * Starts one process, restarts it when it dies, and stops it.
+ * Starts one process, restarts it when it dies or hangs, and stops it.
  *
  * The restart delay doubles from BACKOFF_MIN_MS to BACKOFF_MAX_MS, and is reset once the process has run for STABLE_AFTER_MS.
  * No message is lost in the meantime, because all are on disk.
@@ -11,9 +11,11 @@ import { STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { isPackaged } from '#node/platform/runtime/unit.ts';
 import { forwardLog } from '#node/platform/syslog/forward-log.ts';
+import type { DowntimeLog } from './downtime-log.ts';
+import { watchForHang } from './hang-watch.ts';
 import { type LaunchedProcess, launchChild, launchUnit } from './launch.ts';
 import { heapOptions, processEnvironment } from './process-memory.ts';
-import { buildPermissionArgs, type ProcessName } from './process-table.ts';
+import { buildPermissionArgs, findHeartbeatSocket, type ProcessName } from './process-table.ts';
 import type { StartResult } from './supervisor-link.ts';
 
 const BACKOFF_MIN_MS = 100;
@@ -40,6 +42,7 @@ export function createSupervisedProcess(
   name: ProcessName,
   { main, args }: { readonly main: string; readonly args: readonly string[] },
   getContext: () => ProcessContext,
+  downtimes?: Pick<DowntimeLog, 'processDown' | 'processReady'>,
 ): SupervisedProcess {
   const { log } = getContext();
   let currentRun: (LaunchedProcess & { readonly exited: Promise<void> }) | null = null;
@@ -54,6 +57,9 @@ export function createSupervisedProcess(
     const startedAtMs = performance.now();
     const permissionArgs = buildPermissionArgs(name, context.settings, context.layout);
     const { promise: exited, resolve: resolveExited } = Promise.withResolvers<void>();
+    const heartbeatSocket = findHeartbeatSocket(name, context.layout);
+    let isUp = false;
+    let stopHangWatch: (() => void) | undefined;
     const launched = (isPackaged() ? launchUnit : launchChild)({
       name,
       args: [...heapOptions(name), ...permissionArgs, main, name, ...args],
@@ -61,20 +67,34 @@ export function createSupervisedProcess(
       forwards: forwardLog(context),
       settings,
       onStartResult(result) {
-        // `systemctl status sealgate` shows only the supervisor's lines.
-        if (result === 'ready') ready.resolve();
-        else if (isPackaged())
+        if (result === 'ready') {
+          isUp = true;
+          downtimes?.processReady(name);
+          if (heartbeatSocket !== null) stopHangWatch ??= watchForHang(heartbeatSocket, handleHang);
+          ready.resolve();
+        } else if (isPackaged()) {
+          // `systemctl status sealgate` shows only the supervisor's lines.
           log.error({ process: name, problem: result.problem }, 'process failed to start');
+        }
         reportStartResult(result);
       },
       onFault: (error) => log.error({ process: name, error: error.message }, 'cannot start'),
       onExit: handleExit,
     });
     currentRun = { ...launched, exited };
-    function handleExit(details: object): void {
+    function handleHang(silentMs: number): void {
+      downtimes?.processDown(name, false, Date.now() - silentMs);
+      isUp = false;
+      log.error({ process: name }, 'process hangs, killing it');
+      launched.kill();
+    }
+    function handleExit(details: Readonly<Record<string, unknown>>): void {
       currentRun = null;
+      stopHangWatch?.();
       resolveExited();
       if (!isSupervised) return;
+      // A failed start only prolongs the downtime. A process exits with 0 if it was asked to stop.
+      if (isUp) downtimes?.processDown(name, details.code === 0);
       if (performance.now() - startedAtMs > STABLE_AFTER_MS) backoffMs = BACKOFF_MIN_MS;
       log.warn({ process: name, ...details, againInMs: backoffMs }, 'process ended, starting it again');
       // A process that timed out waiting for another one succeeds on the next attempt.
@@ -100,6 +120,7 @@ export function createSupervisedProcess(
       return withTimeout(promise, READY_TIMEOUT_MS, () => problem);
     },
     async stop() {
+      if (isSupervised) downtimes?.processDown(name, true);
       isSupervised = false;
       clearTimeout(timer);
       reportStartResult({ problem: 'It was stopped before it was ready.' });

@@ -15,6 +15,7 @@ import type { ProcessContext, RunningProcess } from '#node/platform/runtime/runn
 import { isPackaged, PACKAGE_DATA, PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
 import { endForwarding } from '#node/platform/syslog/forward-log.ts';
 import { claimDataFolder } from './claim-data-folder.ts';
+import { openDowntimeLog } from './downtime-log.ts';
 import { notifyReady } from './notify-ready.ts';
 import { isProcessEnabled, PROCESS_NAMES } from './process-table.ts';
 import { serveRestarts } from './serve-restarts.ts';
@@ -40,10 +41,14 @@ export async function superviseGateway(
     PROCESS_NAMES.filter((name) => name !== 'webmail' || isProcessEnabled(name, settings, layout)),
   );
   endPowerDrain(layout);
+  const downtimes = openDowntimeLog(context);
   const syncs = await serveSyncs(context);
   const getContext = (): ProcessContext => ({ ...context, settings });
   const processes = new Map(
-    PROCESS_NAMES.map((name) => [name, createSupervisedProcess(name, { main: MAIN, args }, getContext)]),
+    PROCESS_NAMES.map((name) => [
+      name,
+      createSupervisedProcess(name, { main: MAIN, args }, getContext, downtimes),
+    ]),
   );
   const enabledProcesses = [...processes].filter(([name]) => isProcessEnabled(name, settings, layout));
 
@@ -72,9 +77,11 @@ export async function superviseGateway(
   if (notReady.length > 0)
     console.log(['Sealgate is running, but these processes are not ready yet:', ...notReady].join('\n'));
   void Promise.all(enabledProcesses.map(([, child]) => child.ready)).then(() => printReadyBanner(context));
+  downtimes.gatewayReady();
   notifyReady();
   return {
     async stop() {
+      downtimes.gatewayStopping();
       clearInterval(membershipPoll);
       await restarts.close();
       for (const child of [...processes.values()].reverse()) await child.stop();

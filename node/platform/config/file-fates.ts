@@ -55,6 +55,7 @@ const LAYOUT_FATES: Readonly<Record<LayoutPath, FileFate>> = {
   levels: withoutBackup(MIXED),
   sharedSettings: PUBLISHED,
   tlsRoots: PUBLISHED,
+  downtimeLog: RUNTIME,
   sendCas: SHARED_SECRET,
   fetchCas: SHARED_SECRET,
   routePasswords: SHARED_SECRET,
@@ -136,6 +137,8 @@ const LAYOUT_FATES: Readonly<Record<LayoutPath, FileFate>> = {
 
   web: MIXED,
   // An erasure may finish during a backup, so all are applied again after a restore.
+  incidents: replicated("Every gateway has a copy of the cluster's incidents"),
+  routeTestResult: withoutBackup(machine('Another machine must test its own routes')),
   erasureProgress: withoutBackup(machine("The erasures that were applied to this gateway's files")),
   restoreMarker: withoutBackup(UNRECORDED),
   settingsFileRecord: machine("This machine's `sealgate.yaml` as last recorded in the log"),

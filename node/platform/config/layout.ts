@@ -23,6 +23,8 @@ function buildPaths(root: string) {
     levels: path('levels'),
     /** The shared settings that this gateway runs with (shared-file.ts). In the folder that every process may read. */
     sharedSettings: path('levels', 'shared-settings.json'),
+    /** When the gateway and its processes were down. Written by the supervisor, read by `web`. */
+    downtimeLog: path('levels', 'downtime.json'),
     /** The public roots for TLS. Written by `web`, read by all. */
     tlsRoots: path('levels', 'tls-roots.json'),
     /** Uploaded and ACME certificates with their keys. Written by `web`; each server reads its own. */
@@ -75,7 +77,7 @@ function buildPaths(root: string) {
     renderSocket: path('run', 'render.sock'),
     /** `spool.pub`: raw X25519 public key that `receive` seals to. Written by `keys`, read by `receive`. */
     spoolPublicKey: path('spool', 'spool.pub'),
-    /** The heartbeat of `protect` (node/platform/ipc/heartbeat.ts), for `web`. */
+    /** The heartbeat of `protect` (node/platform/ipc/heartbeat.ts), for `web` and the supervisor. */
     protectHeartbeatSocket: path('run', 'protect.sock'),
     /** The heartbeat of `send`. Its folder is the only one under `run/` that `send` can access. */
     sendHeartbeatSocket: path('run', 'send', 'pulse.sock'),
@@ -184,6 +186,10 @@ function buildPaths(root: string) {
     traceReplicaIndexes: path('web', 'trace-copies'),
     reportCounts: path('web', 'report-counts'),
     flowCounts: path('web', 'flow.json'),
+    /** The cluster's incidents, and what this gateway has observed of them. */
+    incidents: path('web', 'incidents.json'),
+    /** The result of this gateway's last route test. */
+    routeTestResult: path('web', 'route-test.json'),
     /** The erasures that have been applied to this gateway's files. */
     erasureProgress: path('web', 'erased.json'),
     /** `sealgate.yaml` as last recorded, and the edits that wait for the event log. Only `web`. */

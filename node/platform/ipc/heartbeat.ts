@@ -43,6 +43,11 @@ export async function isAlive(path: string, deadAfterMs: number = DEAD_AFTER_MS)
   return hasRecentBeat();
 }
 
+/** Whether a process is listening, but has not sent a beat for `deadAfterMs`. */
+export async function isSilent(path: string, deadAfterMs: number): Promise<boolean> {
+  return !(await isAlive(path, deadAfterMs)) && monitored.has(path);
+}
+
 function monitor(path: string): Heartbeat {
   const { promise, resolve } = Promise.withResolvers<boolean>();
   const heartbeat: Heartbeat = { connected: promise, lastBeatMs: performance.now() };

@@ -59,7 +59,7 @@ export const commands: Commands = {
   }),
 
   'alerts list': command({
-    summary: 'List the alerts this gateway has raised, newest first',
+    summary: "List this gateway's alerts and the cluster's incidents, newest first",
     details: '`sealgate status` shows the active ones.',
     run: withOtherGateways(
       'alerts',

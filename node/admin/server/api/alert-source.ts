@@ -3,6 +3,7 @@
  *
  * To add an alert, add its texts to `locales/<language>/admin/alerts.json` and a row to `KINDS`.
  */
+import { z } from 'zod';
 import { createFormatter } from '#domain/kernel/text/message.ts';
 import catalogue from '#locales/en/admin/alerts.json' with { type: 'json' };
 import { isPackaged } from '#node/platform/runtime/unit.ts';
@@ -27,6 +28,16 @@ export interface Alert {
   /** It repeats or supplements another alert, so it is shown but not sent. */
   readonly isEcho?: boolean;
 }
+
+/** An alert in the history. `of` is its scope. */
+export const storedAlertSchema = z.object({
+  code: z.string(),
+  severity: z.enum(['red', 'amber']),
+  facts: z.record(z.string(), z.union([z.string(), z.number()])),
+  sentence: z.string(),
+  page: z.string(),
+  of: z.enum(['gateway', 'cluster']),
+});
 
 interface AlertKind extends Pick<Alert, 'page' | 'of' | 'isUrgent' | 'isEcho'> {
   /** The CLI's counterpart of `page`, with its label. May contain placeholders. */
@@ -235,10 +246,20 @@ const KINDS: Readonly<Record<AlertCode, AlertKind>> = {
   'backup-test-failed': urgent(gatewayAlert('/system/backup', 'backup run')),
   'break-glass-used': urgent(clusterAlert('/operators/sign-in', 'sign-in acknowledge --reason TEXT')),
   'upgrade-stopped': urgent(clusterAlert('/cluster', 'cluster upgrade --resume (or --cancel) --reason TEXT')),
+  // Incidents, which are over when they are reported (node/admin/features/monitoring/incidents/).
+  'gateway-crashed': clusterAlert('/system/alarms'),
+  'cluster-outage': clusterAlert('/system/alarms'),
+  'process-crashed': clusterAlert('/system/alarms'),
+  'contact-lost': clusterAlert('/cluster'),
+  'majority-lost': clusterAlert('/cluster'),
+  takeover: clusterAlert('/cluster'),
+  'address-moved': clusterAlert('/cluster'),
+  'cluster-recovered': clusterAlert('/cluster', 'cluster'),
 };
 
 const format = createFormatter({
   ...catalogue.alarm,
+  detail: catalogue.alarms.detail,
   command: Object.fromEntries(
     Object.entries(KINDS).flatMap(([code, { command, commandByContext = {} }]) => [
       [code, command],
@@ -257,10 +278,21 @@ function formatInContext(key: Parameters<typeof format>[0], params: Alert['facts
 export const formatAlertSummary = ({ code, facts }: Pick<Alert, 'code' | 'facts'>): string =>
   formatInContext(`${code as AlertCode}.what`, { ...facts, process: facts.name ?? '' });
 
+/** A fact that has a text in `alarms.detail` adds a sentence. */
+const formatDetails = (facts: Alert['facts']): string[] =>
+  Object.entries(facts).flatMap(([name, value]) => {
+    const key = `detail.${name}` as Parameters<typeof format>[0];
+    const text = format(key, typeof value === 'number' ? { count: value } : { names: value });
+    return text === key ? [] : [text];
+  });
+
 export function createAlert(severity: Alert['severity'], code: AlertCode, facts: Alert['facts'] = {}): Alert {
   const { command, commandByContext: _, ...kind } = KINDS[code];
   const params = { ...facts, process: facts.name ?? '' };
-  const text = `${formatAlertSummary({ code, facts })}. ${formatInContext(`${code}.do`, params)}`.trimEnd();
+  const details = formatDetails(facts);
+  const text = [`${formatAlertSummary({ code, facts })}.`, ...details, formatInContext(`${code}.do`, params)]
+    .join(' ')
+    .trimEnd();
   const sentence = command === '' ? text : `${text} ${formatInContext(`command.${code}`, params)}`;
   return { code, severity, facts, sentence, ...kind };
 }

@@ -30,6 +30,9 @@ const REQUIRED_PROCEDURES: Readonly<Record<string, string>> = {
   '/system': 'alarms.channels',
 };
 
+/** Each of these facts of an incident adds a sentence. */
+const DETAIL_FACTS = ['withoutMajority', 'takenOver', 'movedTo', 'repeats'];
+
 export function alertText(
   { code, facts }: Pick<Alert, 'code' | 'facts'>,
   t: TFunction,
@@ -42,7 +45,14 @@ export function alertText(
     ...(day && { day: formatTime(Date.parse(`${day}`), { dateStyle: 'medium', timeZone: 'UTC' }) }),
     ...(time && { time: formatDateTime(Date.parse(`${time}`.replace(' UTC', 'Z').replace(' ', 'T'))) }),
   };
-  return { summary: t(`alarm.${code}.what`, params), advice: t(`alarm.${code}.do`, params) };
+  const details = DETAIL_FACTS.filter((name) => name in facts).map((name) => {
+    const value = facts[name];
+    return t(`alarms.detail.${name}`, typeof value === 'number' ? { count: value } : { names: value });
+  });
+  return {
+    summary: t(`alarm.${code}.what`, params),
+    advice: [...details, t(`alarm.${code}.do`, params)].join(' '),
+  };
 }
 
 /** Renders nothing if the operator may not view the page. */

@@ -1,4 +1,4 @@
-/** The active alerts, the alert channels, and this gateway's alert history. */
+/** The active alerts, the alert channels, and the history of alerts and incidents. */
 
 import { Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
@@ -71,12 +71,12 @@ function ActiveAlerts() {
 
 type PastAlert = Awaited<ReturnType<typeof api.alarms.history.query>>[number];
 
-/** The alerts that this gateway has raised, newest first. */
+/** This gateway's alerts and the cluster's incidents, newest first. */
 function AlertHistory() {
   const { t } = useTranslation();
   const query = useQuery(trpc.alarms.history.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
-  const stateLabel = ({ endedAtMs, severity }: PastAlert): string =>
-    t(`alarms.state.${endedAtMs === null ? severity : 'ended'}`);
+  const stateLabel = ({ endedAtMs, severity, isIncident }: PastAlert): string =>
+    isIncident ? t('alarms.state.incident') : t(`alarms.state.${endedAtMs === null ? severity : 'ended'}`);
   const stateTone = ({ endedAtMs, severity }: PastAlert): Tone => {
     if (endedAtMs !== null) return 'none';
     return severity === 'red' ? 'bad' : 'warn';
@@ -115,7 +115,7 @@ function AlertHistory() {
         <SidePanel title={openRow.code} onClose={() => setOpenKey(undefined)}>
           <StatusBadge tone={stateTone(openRow)}>{stateLabel(openRow)}</StatusBadge>
           <RowTitle long>{alertText(openRow, t).summary}</RowTitle>
-          {openRow.endedAtMs === null && (
+          {(openRow.endedAtMs === null || openRow.isIncident) && (
             <LongText>
               {alertText(openRow, t).advice} <AlertLink page={openRow.page} />
             </LongText>

@@ -1,5 +1,6 @@
 /** The notifications that channels receive: fields for programs (docs/reference/alert-channels.md) and English text. Pure. */
 import { formatDay, formatZonedTime } from '#domain/partners/notices/date-format.ts';
+import type { Incident } from '#node/admin/features/monitoring/incidents/incident-history.ts';
 import { formatAlertSummary } from '#node/admin/server/api/alert-source.ts';
 import { usesTls } from '#node/pki/tls/shared-certificate-file.ts';
 import { bracketHost } from '#node/platform/config/bracket-host.ts';
@@ -15,7 +16,7 @@ const LOCAL_LINK_NOTE =
   'The link works only on the gateway itself or through an SSH tunnel. If the admin UI has another address, enter it under Alerts (alarms.pageUrl).';
 
 export interface AlertMessage {
-  readonly event: AlertNotice['event'] | 'test';
+  readonly event: AlertNotice['event'] | 'incident' | 'test';
   /** The same in all notifications about one alert. */
   readonly id: string;
   readonly gateway: string;
@@ -72,6 +73,12 @@ export function toAlertMessage(
   };
 }
 
+/** An incident gets one notification, so that repetitions need IDs of their own. */
+export const toIncidentMessage = (incident: Incident, settings: Settings): AlertMessage => ({
+  ...toAlertMessage('incident', incident, settings),
+  id: `cluster ${incident.alarm.code} ${incident.id}`,
+});
+
 export function createTestMessage(channel: string, settings: Settings, nowMs: number): AlertMessage {
   const sentence = `This is a test of the channel ${channel}. No action is needed.`;
   const alert = {
@@ -88,6 +95,7 @@ export function createTestMessage(channel: string, settings: Settings, nowMs: nu
 function severityLabel({ event, severity }: AlertMessage): string {
   if (event === 'test' || event === 'ended') return event === 'test' ? 'Test' : 'Resolved';
   const label = severity === 'red' ? 'Critical' : 'Warning';
+  if (event === 'incident') return severity === 'red' ? 'Critical incident' : 'Incident';
   return event === 'reminder' ? `${label} (still active)` : label;
 }
 
@@ -104,11 +112,12 @@ export function formatSubject(messages: readonly AlertMessage[]): string {
 export function formatAlertBody(messages: readonly AlertMessage[], settings: Settings): string[] {
   const formatAt = (time: string): string => formatLocalTime(time, settings);
   const lines = messages.flatMap((message) => {
-    const { code, gateway, since, ended, summary, sentence, link } = message;
+    const { event, code, gateway, since, ended, summary, sentence, link } = message;
     const time =
       ended === null ? `since ${formatAt(since)}` : `from ${formatAt(since)} to ${formatAt(ended)}`;
-    const text = ended === null ? sentence : `${summary}.`;
-    return [`${severityLabel(message)}: ${text}`, `Alert ${code} on ${gateway}, ${time}`, link, ''];
+    const text = event === 'ended' ? `${summary}.` : sentence;
+    const source = event === 'incident' ? `Incident ${code} reported by` : `Alert ${code} on`;
+    return [`${severityLabel(message)}: ${text}`, `${source} ${gateway}, ${time}`, link, ''];
   });
   const isLocal = /^https?:..(127\.|localhost\b|\[::1\])/.test(getAdminUiUrl(settings));
   return isLocal ? [...lines, LOCAL_LINK_NOTE] : lines;

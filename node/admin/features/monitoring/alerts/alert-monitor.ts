@@ -1,6 +1,6 @@
 /**
  * Tracks this gateway's alerts, keeps their history and notifies the channels. Each gateway sends its own alerts; cluster-wide alerts
- * are sent by one of them (alert-leader.ts).
+ * are sent by one of them (alert-leader.ts). Incidents go to the same channels.
  *
  * The history is a local file rather than events, because most alerts matter when the event log is read-only.
  */
@@ -9,9 +9,10 @@ import { join } from 'node:path';
 import type { AlertChannel } from '#domain/admin/operators/alert-channels.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
-import type { MailFlowCounters } from '#node/admin/features/mail/messages/flow-tally.ts';
+import type { Incident } from '#node/admin/features/monitoring/incidents/incident-history.ts';
+import type { IncidentTracker } from '#node/admin/features/monitoring/incidents/incident-tracker.ts';
 import { allAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
-import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
+import type { GatewayStatus, StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { collectAlerts } from '#node/admin/server/api/alert-source.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
@@ -20,7 +21,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
-import { type AlertMessage, createTestMessage, toAlertMessage } from './alert-messages.ts';
+import { type AlertMessage, createTestMessage, toAlertMessage, toIncidentMessage } from './alert-messages.ts';
 import { channelProblem, createAlertSenders, type SenderDeps } from './alert-senders.ts';
 import {
   type AlertNotice,
@@ -30,6 +31,7 @@ import {
   expireHistory,
   forgetRemovedChannels,
   listDueNotices,
+  listSentAlerts,
   markNotified,
   markPending,
   recordsSchema,
@@ -41,6 +43,7 @@ const RETRY_MS_MAX = 15 * MINUTE_MS; // The retry delay equals the time since th
 
 export interface MonitorDeps extends SenderDeps {
   readonly log: Log;
+  readonly incidents: Pick<IncidentTracker, 'noteSentAlerts' | 'listDue' | 'markSent' | 'history'>;
   isLeader(): Promise<boolean>;
 }
 
@@ -53,7 +56,7 @@ export interface ChannelHealth {
 export type AlertMonitor = ReturnType<typeof createAlertMonitor>;
 
 export function createAlertMonitor(deps: MonitorDeps) {
-  const { settings, models, log, nowMs } = deps;
+  const { settings, models, log, nowMs, incidents } = deps;
   const file = openHistoryFile(deps);
   const state = createAlertState(file.read());
   const senders = createAlertSenders(deps);
@@ -68,17 +71,24 @@ export function createAlertMonitor(deps: MonitorDeps) {
   }
 
   async function notify(channel: AlertChannel, due: readonly AlertNotice[]): Promise<void> {
-    markPending(due, channel.name);
+    const dueIncidents = incidents.listDue(channel.name);
     const { failure } = health(channel);
     // Queueing an email puts no load on another server, so it is retried on every poll.
     const waitMs =
       failure === null || channel.kind === 'mail'
         ? 0
         : Math.min(failure.lastMs - failure.sinceMs, RETRY_MS_MAX);
-    if (due.length === 0 || (failure !== null && nowMs() < failure.lastMs + waitMs)) return;
+    if (due.length + dueIncidents.length === 0) return;
+    if (failure !== null && nowMs() < failure.lastMs + waitMs) return;
     const notices = due.slice(0, BATCH_SIZE);
-    const messages = notices.map(({ event, record }) => toAlertMessage(event, record, settings));
-    if ((await attempt(channel, messages)) === null) markNotified(notices, channel.name, nowMs());
+    const batchedIncidents = dueIncidents.slice(0, BATCH_SIZE - notices.length);
+    const messages = [
+      ...notices.map(({ event, record }) => toAlertMessage(event, record, settings)),
+      ...batchedIncidents.map((incident) => toIncidentMessage(incident, settings)),
+    ];
+    if ((await attempt(channel, messages)) !== null) return;
+    markNotified(notices, channel.name, nowMs());
+    await incidents.markSent(batchedIncidents, channel.name);
   }
 
   return {
@@ -96,9 +106,15 @@ export function createAlertMonitor(deps: MonitorDeps) {
       const isLeader = due.flat().some(isClusterWide) && (await deps.isLeader().catch(() => null));
       const shouldSend = (notice: AlertNotice): boolean =>
         !isClusterWide(notice) || (isLeader ?? notice.record.alarm.severity === 'red');
-      await Promise.all(
-        channels.map((channel, index) => notify(channel, due[index]?.filter(shouldSend) ?? [])),
+      const batches = channels.map((channel, index) => ({
+        channel,
+        notices: due[index]?.filter(shouldSend) ?? [],
+      }));
+      for (const { channel, notices } of batches) markPending(notices, channel.name);
+      incidents.noteSentAlerts(
+        listSentAlerts(state).map(({ alarm: alert, sinceMs }) => ({ ...alert, sinceMs })),
       );
+      await Promise.all(batches.map(({ channel, notices }) => notify(channel, notices)));
       forgetRemovedChannels(state, channels);
       file.write(state.records);
       await senders.prepare(channels);
@@ -119,8 +135,9 @@ export function createAlertMonitor(deps: MonitorDeps) {
       expireHistory(state, atMs, beforeMs);
       if (state.records.length < count) file.write(state.records, true);
     },
-    /** Oldest first. */
-    history: (): readonly AlertRecord[] => state.records,
+    /** This gateway's alerts and the cluster's incidents, oldest first. */
+    history: (): readonly (AlertRecord | Incident)[] =>
+      [...state.records, ...incidents.history()].sort((a, b) => a.sinceMs - b.sinceMs),
   };
 }
 
@@ -186,17 +203,17 @@ function openHistoryFile({ layout, log }: Pick<MonitorDeps, 'layout' | 'log'>) {
 const POLL_MS_MAX = 20_000; // The maximum delay of an urgent alert. Each poll lists the queue and the quarantine.
 const POLL_MS_MIN = 250;
 
-/** Polls the gateway's status to feed the alert monitor and the queue chart, whether or not the admin UI is open. */
+/** Polls the gateway's status to feed the alert monitor and `onStatus`, whether or not the admin UI is open. */
 export function createAlertsJob(
   { settings }: ProcessContext,
   monitor: AlertMonitor,
   service: StatusService,
-  flow: Pick<MailFlowCounters, 'recordQueueAge'>,
+  onStatus: (status: GatewayStatus, nowMs: number) => void,
 ): Job {
   const intervalMs = Math.max(POLL_MS_MIN, Math.min(POLL_MS_MAX, settings.alarms.raiseAfterMs / 2));
   async function status(nowMs: number) {
     const current = await service.status({ skipPortProbes: true });
-    flow.recordQueueAge(nowMs, Math.max(0, nowMs - (current.queue.oldestMs ?? nowMs)));
+    onStatus(current, nowMs);
     return allAlerts(current, nowMs).filter(({ isEcho }) => !isEcho);
   }
   async function run(signal: AbortSignal): Promise<void> {

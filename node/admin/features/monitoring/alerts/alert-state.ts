@@ -7,24 +7,17 @@
 import { z } from 'zod';
 import type { AlertChannel } from '#domain/admin/operators/alert-channels.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import type { Alert, AlertCode } from '#node/admin/server/api/alert-source.ts';
+import { type Alert, type AlertCode, storedAlertSchema } from '#node/admin/server/api/alert-source.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 
 const HISTORY_RETENTION_MS = 90 * DAY_MS; // Long enough to spot recurring problems.
 
 const RESOLVED_RECORDS_MAX = 500; // The admin UI loads the whole history at once.
 
-const severity = z.enum(['red', 'amber']);
+const { severity } = storedAlertSchema.shape;
 const recordSchema = z.object({
-  /** The alert, as last seen. `of` is its scope. */
-  alarm: z.object({
-    code: z.string(),
-    severity,
-    facts: z.record(z.string(), z.union([z.string(), z.number()])),
-    sentence: z.string(),
-    page: z.string(),
-    of: z.enum(['gateway', 'cluster']),
-  }),
+  /** The alert, as last seen. */
+  alarm: storedAlertSchema,
   sinceMs: z.number(),
   /** When it was first absent; null until it is resolved. */
   endedAtMs: z.number().nullable(),
@@ -152,6 +145,10 @@ export function listDueNotices(
     return isReminderDue && !state.absentSince.has(alertKey(alert)) ? [{ event: 'reminder', record }] : [];
   });
 }
+
+/** The alerts that some channel has received, or is about to. */
+export const listSentAlerts = (state: AlertState): AlertRecord[] =>
+  state.records.filter((record) => Object.keys(channelNotifications(record)).length > 0);
 
 /** Call before sending, so that the channel is still notified of an alert that is resolved while the channel is failing. */
 export function markPending(notices: readonly AlertNotice[], channel: string): void {

@@ -24,7 +24,11 @@ import type { AlertRecord } from './alert-state.ts';
 
 export type ChannelRow = Omit<AlertChannel, 'sealed'> & ChannelHealth;
 
-export type PastAlert = AlertRecord['alarm'] & Pick<AlertRecord, 'sinceMs' | 'endedAtMs'>;
+export type PastAlert = AlertRecord['alarm'] &
+  Pick<AlertRecord, 'sinceMs' | 'endedAtMs'> & {
+    /** It was over when it was reported. */
+    readonly isIncident?: boolean;
+  };
 
 /** `least` is the minimum severity that the channel receives. */
 export interface ChannelRequest extends Pick<AlertChannel, 'name' | 'kind' | 'least'> {
@@ -81,7 +85,12 @@ export function createAlertsService(deps: AlertsDeps) {
     history: async (): Promise<readonly PastAlert[]> =>
       alertMonitor
         .history()
-        .map(({ alarm: alert, sinceMs, endedAtMs }) => ({ ...alert, sinceMs, endedAtMs }))
+        .map((entry) => ({
+          ...entry.alarm,
+          sinceMs: entry.sinceMs,
+          endedAtMs: entry.endedAtMs,
+          ...('sender' in entry && { isIncident: true }),
+        }))
         .reverse(),
   };
 }

@@ -11,6 +11,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { readCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
+import { isStarting, readDowntimes } from '#node/host/supervisor/downtime-log.ts';
 import { isLocked } from '#node/host/supervisor/process-lock.ts';
 import {
   isProcessEnabled,
@@ -62,7 +63,9 @@ export function statusService(
       const processes = await Promise.all(
         names.map(async (name): Promise<ProcessStatus> => {
           const detail = await findProcessFault(name, options?.skipPortProbes ?? false);
-          return { name, state: detail === '' ? 'ready' : 'down', sinceMs: null, detail };
+          if (detail === '') return { name, state: 'ready', sinceMs: null, detail };
+          const state = isStarting(readDowntimes(layout) ?? [], name, Date.now()) ? 'starting' : 'down';
+          return { name, state, sinceMs: null, detail };
         }),
       );
       // Ledger clients wait for a restarting ledger, but the status must report it as down without waiting.

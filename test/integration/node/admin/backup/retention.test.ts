@@ -37,6 +37,7 @@ import { newRecordFileName } from '#node/storage/decisions/record-file.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
 import { tlsResultsFile } from '#node/storage/queue/tls-results.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+import { NO_INCIDENTS } from '#test/support/node/admin/server/no-incidents.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 import { journals } from '#test/support/node/admin/server/trace-fixture.ts';
 
@@ -85,7 +86,12 @@ const filesWith = (text: string, root = layout.root): string[] =>
 async function openGateway(folders = layout) {
   const traces = await openLocalTraces(folders, log, {} as never, isInternal);
   const tally = await openReportTally(folders, log, { isInternal, timeZone: 'UTC' });
-  const alertMonitor = createAlertMonitor({ ...stage.parts, layout: folders, log } as never);
+  const alertMonitor = createAlertMonitor({
+    ...stage.parts,
+    layout: folders,
+    log,
+    incidents: NO_INCIDENTS,
+  } as never);
   cleanups.push(traces.close, tally.close);
   return {
     traces,

@@ -22,6 +22,7 @@ import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 import { writeRunLevel } from '#node/platform/levels/run-level.ts';
+import { NO_INCIDENTS } from '#test/support/node/admin/server/no-incidents.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const gone: Alert = {
@@ -64,7 +65,7 @@ async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) 
         ),
     },
   };
-  const watching = { ...real.parts, alertMonitor: createAlertMonitor(parts) };
+  const watching = { ...real.parts, alertMonitor: createAlertMonitor({ ...parts, incidents: NO_INCIDENTS }) };
   const channel = { name: 'team', kind: 'mail', least: 'amber', target: 'it@example.org' } as const;
   await createAlertsService(watching).setChannel(channel, real.by('cli'));
   return {

@@ -1,4 +1,5 @@
 /** When and how often alerts are sent, with a real log and `keys`, a test webhook and a fake clock. */
+
 import assert from 'node:assert/strict';
 import { createHmac, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -18,6 +19,7 @@ import { channelAlerts, createAlertsService } from '#node/admin/features/monitor
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedPost } from '#node/platform/fetch/guarded-request.ts';
+import { NO_INCIDENTS } from '#test/support/node/admin/server/no-incidents.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const MINUTE_MS = 60_000;
@@ -55,6 +57,7 @@ function watchOf(name: string = randomUUID(), more: Partial<MonitorDeps> = {}): 
     layout: { ...parts.layout, web: join(parts.layout.root, name) },
     fetch: { post: (request) => guardedPost(request, parseAllowedRanges(['127.0.0.1/32'])) },
     isLeader: async () => true,
+    incidents: NO_INCIDENTS,
     gateways: { queryAll: async () => [] },
     peerProxy: { adminRequest: async () => null },
     ...more,

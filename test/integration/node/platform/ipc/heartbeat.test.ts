@@ -5,7 +5,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { isAlive } from '#node/platform/ipc/heartbeat.ts';
+import { watchForHang } from '#node/host/supervisor/hang-watch.ts';
+import { isAlive, isSilent } from '#node/platform/ipc/heartbeat.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { until } from '#test/support/gateway/until.ts';
 
@@ -15,7 +16,7 @@ const SERVE = `import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 it('counts as alive only while its event loop runs', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-pulse-'));
   const path = join(folder, 'pulse.sock');
-  assert.equal(await isAlive(path), false);
+  assert.deepEqual([await isAlive(path), await isSilent(path, 0)], [false, false]);
   const child = spawn(process.execPath, ['--input-type=module', '-e', SERVE, path], { stdio: 'inherit' });
   t.after(() => {
     child.kill('SIGKILL');
@@ -31,6 +32,14 @@ it('counts as alive only while its event loop runs', async (t) => {
   child.kill('SIGSTOP');
   await becomes(false, DEAD_AFTER_MS);
   assert.equal(await isListening({ path }), true);
+  let hangs = 0;
+  const stopWatching = watchForHang(path, () => hangs++, 50);
+  await until(
+    () => hangs > 0,
+    30_000,
+    () => 'the hang is not noticed',
+  );
+  stopWatching();
   child.kill('SIGCONT');
   await becomes(true, DEAD_AFTER_MS);
   child.kill('SIGKILL');

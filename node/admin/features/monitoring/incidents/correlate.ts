@@ -1,0 +1,278 @@
+/**
+ * Decides which incident, if any, an observation stands for, given the observations of all gateways. Pure.
+ *
+ * One failure is noticed many times: a power loss is a crash on one gateway, and on the other an unreachable member, a
+ * lost majority, a takeover and a new address. Only the cause is reported, and it mentions the effects. If several
+ * gateways have observed the cause, the first by name reports it, so neither a leader nor a majority is needed.
+ */
+import { type Alert, type AlertCode, createAlert } from '#node/admin/server/api/alert-source.ts';
+import { getMailFlowRole, PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
+import { endTime, isDuring, isPlanned, type Observation, overlaps, TOLERANCE_MS } from './observations.ts';
+
+const SAME_FAILURE_MS = 30_000; // The last sign of life before a power loss can be this old.
+const EFFECT_DELAY_MS_MAX = 90_000; // Except for a takeover, whose delay is a setting.
+
+export interface Survey {
+  /** Those of this gateway and of all others that responded, on this gateway's clock. */
+  readonly observations: readonly Observation[];
+  /** The names of all gateways. */
+  readonly gateways: readonly string[];
+  /** Those that did not respond. */
+  readonly silent: readonly string[];
+}
+
+export interface Finding {
+  readonly alert: Alert;
+  /** The same for repetitions of the incident. */
+  readonly key: string;
+  readonly sinceMs: number;
+  readonly endedAtMs: number;
+  /** It goes into the history only, because it was planned or a lasting alert has reported it. */
+  readonly isSilent: boolean;
+}
+
+export interface Decision {
+  /** The observations that this settles. */
+  readonly group: readonly Observation[];
+  readonly finding: Finding | null;
+}
+
+const listNames = (names: readonly string[]): string => [...new Set(names)].sort().join(', ');
+
+const isGatewayDown = ({ kind }: Observation): boolean => kind === 'crash' || kind === 'stop';
+
+const isProcessDown = ({ kind, subject }: Observation, ...names: string[]): boolean =>
+  (kind === 'process-crash' || kind === 'process-stop') && names.includes(subject);
+
+/** While it lasts, the gateway takes no part in the cluster. */
+const isAbsence = (item: Observation): boolean =>
+  isGatewayDown(item) || isProcessDown(item, 'peer', 'ledger');
+
+/** A long outage explains only what happens as it begins or ends. */
+function isEffect(effect: Observation, cause: Observation): boolean {
+  const { kind, sinceMs } = effect;
+  const distanceMs = Math.min(sinceMs - cause.sinceMs, endTime(cause) - sinceMs);
+  return isDuring(sinceMs, cause) && (kind === 'takeover' || distanceMs < EFFECT_DELAY_MS_MAX);
+}
+
+/** Neither end of the link was down. */
+const isLostLink = (item: Observation, { observations }: Survey): boolean =>
+  item.kind === 'unreachable' &&
+  !observations.some(
+    (other) =>
+      isAbsence(other) &&
+      [item.gateway, item.subject].includes(other.gateway) &&
+      isDuring(item.sinceMs, other),
+  );
+
+/** A lost majority or witness that no other outage or change explains. */
+function isEtcdFailure(item: Observation, { observations }: Survey): boolean {
+  if (item.kind !== 'no-majority' && item.kind !== 'witness-unreachable') return false;
+  const explains = (other: Observation): boolean =>
+    isAbsence(other) ||
+    other.kind === 'reconfiguration' ||
+    other.kind === (item.kind === 'no-majority' ? 'unreachable' : 'no-majority');
+  return !observations.some((other) => explains(other) && isEffect(item, other));
+}
+
+const isFailure = (item: Observation, survey: Survey): boolean =>
+  item.kind === 'crash' ||
+  item.kind === 'process-crash' ||
+  isLostLink(item, survey) ||
+  isEtcdFailure(item, survey);
+
+/** The parameters of the sentences that describe the effects. */
+function describeEffects(causes: readonly Observation[], { observations }: Survey): Alert['facts'] {
+  const effects = observations.filter((item) => causes.some((cause) => isEffect(item, cause)));
+  const ofKind = (kind: Observation['kind']) => effects.filter((item) => item.kind === kind);
+  const takenOver = ofKind('takeover').reduce((sum, { messages }) => sum + messages, 0);
+  const failed = causes.flatMap(({ kind, gateway }) => (kind === 'unreachable' ? [] : [gateway]));
+  const movedTo = listNames(
+    ofKind('address').flatMap(({ gateway }) => (failed.includes(gateway) ? [] : gateway)),
+  );
+  const withoutMajority = listNames(
+    ofKind('no-majority').flatMap(({ gateway }) => (failed.includes(gateway) ? [] : gateway)),
+  );
+  return {
+    ...(withoutMajority !== '' && { withoutMajority }),
+    ...(takenOver > 0 && { takenOver }),
+    ...(movedTo !== '' && { movedTo }),
+  };
+}
+
+function toFinding(
+  group: readonly Observation[],
+  [severity, code, facts]: readonly [Alert['severity'], AlertCode, Alert['facts']],
+  isSilent: boolean,
+): Finding {
+  return {
+    alert: createAlert(facts.withoutMajority ? 'red' : severity, code, facts),
+    key: [code, facts.gateway, facts.names, facts.generation].filter(Boolean).join(' '),
+    sinceMs: Math.min(...group.map(({ sinceMs }) => sinceMs)),
+    endedAtMs: Math.max(...group.map(({ sinceMs, untilMs }) => untilMs ?? sinceMs)),
+    isSilent,
+  };
+}
+
+/** Returns null if another gateway is to report the group, and has not done so yet. */
+function decideOnce(
+  own: Observation,
+  group: readonly Observation[],
+  report: () => Finding | null,
+): Decision | null {
+  if (group.some(({ isDecided }) => isDecided)) return { group: [own], finding: null };
+  const isFirst = group.every(({ gateway, untilMs }) => untilMs === null || own.gateway <= gateway);
+  return isFirst ? { group, finding: report() } : null;
+}
+
+function decideCrash(own: Observation, survey: Survey): Decision | null {
+  const { observations, gateways, silent } = survey;
+  const isSimultaneous = (other: Observation): boolean =>
+    other.kind === 'crash' &&
+    other.gateway !== own.gateway &&
+    Math.abs(other.sinceMs - own.sinceMs) < SAME_FAILURE_MS &&
+    other.sinceMs < endTime(own) &&
+    own.sinceMs < endTime(other);
+  const group = [own, ...observations.filter(isSimultaneous)];
+  const lastMs = Math.max(...group.map(({ sinceMs }) => sinceMs));
+  const wasDown = (name: string): boolean =>
+    observations.some(
+      (item) =>
+        isGatewayDown(item) && item.gateway === name && item.sinceMs <= lastMs && lastMs <= endTime(item),
+    );
+  const wasNotified = (crash: Observation): boolean =>
+    observations.some(
+      (item) =>
+        item.kind === 'unreachable' &&
+        item.subject === crash.gateway &&
+        item.isNotified &&
+        isDuring(item.sinceMs, crash),
+    );
+  return decideOnce(own, group, () => {
+    const names = listNames(group.map(({ gateway }) => gateway));
+    const isSilent = group.every(wasNotified);
+    if (gateways.length > 1 && gateways.every(wasDown))
+      return toFinding(group, ['red', 'cluster-outage', { names }], isSilent);
+    const hasSurvivor = gateways.some((name) => !silent.includes(name) && !wasDown(name));
+    const facts = { names, ...describeEffects(group, survey) };
+    return toFinding(group, [hasSurvivor ? 'amber' : 'red', 'gateway-crashed', facts], isSilent);
+  });
+}
+
+/** Some processes exit when `ledger` does. */
+function decideProcessCrash(own: Observation, survey: Survey): Decision {
+  const local = survey.observations.filter(({ gateway }) => gateway === own.gateway);
+  const followsLedger = local.some(
+    (item) =>
+      item.kind === 'process-stop' &&
+      item.subject === 'ledger' &&
+      own.subject !== 'ledger' &&
+      item.sinceMs <= own.sinceMs &&
+      own.sinceMs <= endTime(item),
+  );
+  if (followsLedger) return { group: [own], finding: null };
+  const group = local.filter(
+    (item) =>
+      item.kind === 'process-crash' && !item.isDecided && Math.abs(item.sinceMs - own.sinceMs) < TOLERANCE_MS,
+  );
+  const unreported = group.filter(({ isNotified }) => !isNotified);
+  const isLedgerReported = group.some(({ subject, isNotified }) => subject === 'ledger' && isNotified);
+  if (unreported.length === 0 || isLedgerReported) return { group, finding: null };
+  const names = unreported.map(({ subject }) => subject);
+  const stopsMail = PROCESS_NAMES.some(
+    (name) => names.includes(name) && getMailFlowRole(name) !== 'auxiliary',
+  );
+  const repeats = Math.max(...names.map((name) => names.filter((other) => other === name).length));
+  const facts = {
+    gateway: own.gateway,
+    names: listNames(names),
+    ...describeEffects(unreported, survey),
+    ...(repeats > 1 && { repeats }),
+  };
+  return {
+    group,
+    finding: toFinding(unreported, [stopsMail ? 'red' : 'amber', 'process-crashed', facts], false),
+  };
+}
+
+/** The recovery is reported instead. */
+const precedesRecovery = (own: Observation, { observations, gateways }: Survey): boolean =>
+  !gateways.includes(own.subject) &&
+  observations.some((item) => item.kind === 'recovery' && overlaps(own, item));
+
+function decideLostContact(own: Observation, survey: Survey): Decision | null {
+  if (!isFailure(own, survey)) return { group: [own], finding: null };
+  const pair = [own.gateway, own.subject];
+  const isSameOutage = (item: Observation): boolean =>
+    Math.abs(item.sinceMs - own.sinceMs) < SAME_FAILURE_MS ||
+    (own.kind === 'unreachable' && pair.includes(item.gateway) && pair.includes(item.subject));
+  // With no tolerance, because a link can fail again within seconds.
+  const isConcurrent = (item: Observation): boolean =>
+    item.sinceMs <= endTime(own) && own.sinceMs <= endTime(item);
+  const group = survey.observations.filter(
+    (item) => item.kind === own.kind && isConcurrent(item) && isSameOutage(item) && isFailure(item, survey),
+  );
+  return decideOnce(own, group, () => {
+    if (group.some(({ isNotified }) => isNotified) || precedesRecovery(own, survey)) return null;
+    const effects = describeEffects(group, survey);
+    if (own.kind === 'no-majority') {
+      const names = listNames(group.map(({ gateway }) => gateway));
+      return toFinding(group, ['red', 'majority-lost', { names, ...effects }], false);
+    }
+    const names = listNames(group.flatMap(({ gateway, subject }) => [gateway, subject]));
+    const facts: Alert['facts'] =
+      own.kind === 'unreachable' ? { names } : { names: own.subject, context: 'witness' };
+    return toFinding(group, ['amber', 'contact-lost', { ...facts, ...effects }], false);
+  });
+}
+
+/** A takeover or a move of the address is an incident of its own only if no failure explains it. */
+function decideEffect(own: Observation, survey: Survey): Decision {
+  const causes = survey.observations.filter((item) => isEffect(own, item));
+  if (causes.some((item) => isFailure(item, survey))) return { group: [own], finding: null };
+  const isSilent = causes.some(isPlanned);
+  const finding =
+    own.kind === 'takeover'
+      ? toFinding([own], ['amber', 'takeover', { names: own.gateway, count: own.messages }], isSilent)
+      : toFinding([own], ['amber', 'address-moved', { names: own.gateway }], isSilent);
+  return { group: [own], finding };
+}
+
+function decideRecovery(own: Observation, { observations }: Survey): Decision | null {
+  const group = observations.filter(({ kind, subject }) => kind === 'recovery' && subject === own.subject);
+  const facts = { generation: Number(own.subject) };
+  return decideOnce(own, group, () => toFinding([own], ['red', 'cluster-recovered', facts], false));
+}
+
+/** Whether everything that may belong to the same incident is known, or a lasting alert has taken its place. */
+function isComplete(own: Observation, { observations, silent }: Survey): boolean {
+  const isNotified = (kind: Observation['kind'], subject: string): boolean =>
+    observations.some(
+      (item) => item.untilMs === null && item.isNotified && item.kind === kind && item.subject === subject,
+    );
+  const isUnresolved = (item: Observation): boolean =>
+    item.untilMs === null && !isPlanned(item) && overlaps(own, item) && !isNotified(item.kind, item.subject);
+  return silent.every((name) => isNotified('unreachable', name)) && !observations.some(isUnresolved);
+}
+
+/**
+ * Decides on an observation of this gateway. Returns null if it is too early. `waitMsMax` is how long after its end to
+ * wait for other gateways.
+ */
+export function decide(own: Observation, survey: Survey, nowMs: number, waitMsMax: number): Decision | null {
+  const ageMs = nowMs - endTime(own);
+  if (ageMs < TOLERANCE_MS || (ageMs < waitMsMax && !isComplete(own, survey))) return null;
+  switch (own.kind) {
+    case 'crash':
+      return decideCrash(own, survey);
+    case 'process-crash':
+      return decideProcessCrash(own, survey);
+    case 'takeover':
+    case 'address':
+      return decideEffect(own, survey);
+    case 'recovery':
+      return decideRecovery(own, survey);
+    default:
+      return decideLostContact(own, survey);
+  }
+}

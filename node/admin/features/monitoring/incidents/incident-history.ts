@@ -1,0 +1,93 @@
+/**
+ * The cluster's incidents. Every gateway has a copy of each, and the one that found it notifies the channels. Pure,
+ * except that it mutates the list it is given.
+ */
+import { randomUUID } from 'node:crypto';
+import { z } from 'zod';
+import type { AlertChannel } from '#domain/admin/operators/alert-channels.ts';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
+import { type AlertCode, createAlert, storedAlertSchema } from '#node/admin/server/api/alert-source.ts';
+import type { Finding } from './correlate.ts';
+
+const RETENTION_MS = 90 * DAY_MS; // As for alerts.
+const INCIDENTS_MAX = 200;
+
+/** How many incidents with one key are sent at once within a day. Later ones are combined, and sent once an hour. */
+const BURST_MAX = 5;
+const PROCESS_BURST_MAX = 3;
+
+export const incidentSchema = z.object({
+  id: z.string(),
+  key: z.string(),
+  alarm: storedAlertSchema,
+  sinceMs: z.number(),
+  endedAtMs: z.number(),
+  /** The name of the gateway that notifies the channels. */
+  sender: z.string(),
+  /** When it may be sent; until then, repetitions are added to it. Null if it is for the history only. */
+  dueAtMs: z.number().nullable(),
+  /** The names of the channels that have yet to receive it. */
+  pending: z.array(z.string()),
+  /** Increases with each change, so that the latest copy wins. */
+  revision: z.number(),
+});
+export type Incident = z.infer<typeof incidentSchema>;
+
+export function addIncident(
+  incidents: Incident[],
+  { alert, key, sinceMs, endedAtMs, isSilent }: Finding,
+  { sender, channels, nowMs }: { sender: string; channels: readonly AlertChannel[]; nowMs: number },
+): void {
+  const earlier = incidents.filter((item) => item.key === key);
+  // A gateway that rejoins much later notices the recovery again.
+  if (alert.code === 'cluster-recovered' && earlier.length > 0) return;
+  const pending = channels
+    .filter(({ least }) => !isSilent && (least === 'amber' || alert.severity === 'red'))
+    .map(({ name }) => name);
+  const held = earlier.find((item) => item.sender === sender && (item.dueAtMs ?? 0) > nowMs);
+  if (held && !isSilent) {
+    const repeats = Number(held.alarm.facts.repeats ?? 1) + Number(alert.facts.repeats ?? 1);
+    const severity = held.alarm.severity === 'red' ? 'red' : alert.severity;
+    held.alarm = createAlert(severity, alert.code as AlertCode, { ...alert.facts, repeats });
+    held.endedAtMs = endedAtMs;
+    held.pending = [...new Set([...held.pending, ...pending])];
+    held.revision += 1;
+    return;
+  }
+  const sentTimes = earlier.flatMap(({ dueAtMs }) => dueAtMs ?? []).filter((atMs) => atMs > nowMs - DAY_MS);
+  const isFlood = sentTimes.length >= (alert.code === 'process-crashed' ? PROCESS_BURST_MAX : BURST_MAX);
+  const dueAtMs = isFlood ? Math.min(Math.max(...sentTimes), nowMs) + HOUR_MS : 0;
+  incidents.push({
+    id: randomUUID(),
+    key,
+    alarm: alert,
+    sinceMs,
+    endedAtMs,
+    sender,
+    dueAtMs: isSilent ? null : Math.max(dueAtMs, nowMs),
+    pending,
+    revision: 0,
+  });
+}
+
+export function mergeIncidents(incidents: Incident[], copies: readonly Incident[]): void {
+  for (const copy of copies) {
+    const known = incidents.find(({ id }) => id === copy.id);
+    if (!known) incidents.push(copy);
+    else if (copy.revision > known.revision) Object.assign(known, copy);
+  }
+}
+
+/** Oldest first. Every gateway retains the same ones. */
+export function retainIncidents(incidents: readonly Incident[], nowMs: number): Incident[] {
+  return incidents
+    .filter(({ endedAtMs }) => endedAtMs > nowMs - RETENTION_MS)
+    .sort((a, b) => a.endedAtMs - b.endedAtMs || a.id.localeCompare(b.id))
+    .filter(({ pending }, index, { length }) => pending.length > 0 || index >= length - INCIDENTS_MAX);
+}
+
+export function dropPending(incident: Incident, isDone: (channel: string) => boolean): void {
+  if (!incident.pending.some(isDone)) return;
+  incident.pending = incident.pending.filter((channel) => !isDone(channel));
+  incident.revision += 1;
+}

@@ -1,0 +1,34 @@
+/** The supervisor tells a crash from a planned stop. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import pino from 'pino';
+import { isStarting, openDowntimeLog, readDowntimes } from '#node/host/supervisor/downtime-log.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+
+it('records a crash only if the gateway was running, and knows which processes are starting', (t) => {
+  t.mock.timers.enable({ apis: ['setInterval'] });
+  const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-downtime-')));
+  t.after(() => rmSync(layout.root, { recursive: true }));
+  const start = () => openDowntimeLog({ layout, log: pino({ level: 'silent' }) });
+  const starting = (atMs = Date.now()) =>
+    ['send', 'web'].filter((name) => isStarting(readDowntimes(layout)!, name, atMs));
+  const first = start();
+  assert.deepEqual(starting(), ['send', 'web']);
+  first.gatewayReady();
+  first.processDown('send', true);
+  first.processDown('web', false);
+  assert.deepEqual([starting(), starting(Date.now() + 120_000)], [['send'], []]);
+  start(); // It fails again before it is ready.
+  const third = start();
+  third.gatewayReady();
+  third.gatewayStopping();
+  third.processDown('web', false);
+  start().gatewayReady();
+  assert.deepEqual(
+    readDowntimes(layout)!.map(({ kind, untilMs }) => untilMs !== null && kind),
+    ['stop', 'process-stop', 'process-crash', 'crash', 'stop'],
+  );
+});
