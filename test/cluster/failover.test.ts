@@ -327,7 +327,8 @@ describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () 
       '--reason',
       'a shorter test',
     );
-    await pair.succeedsOnBoth('cluster', 'drill', '--dry-run');
+    const late = await mailCatcher('0.0.0.0', LATE_PORT); // The drill tests every route.
+    await pair.succeedsOnBoth('cluster', 'drill', '--dry-run').finally(late.close);
     browser = await testBrowser([SERVICE]);
     page = await (await browser.another({ ignoreHTTPSErrors: true, locale: 'en-GB' })).newPage();
     const [, name = '', password = ''] =
@@ -350,6 +351,10 @@ describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () 
   });
 
   it('passes the failover drill, with mail flowing', async (t) => {
+    const refused = await pair.first.attempt('cluster', 'drill', '--reason', 'test');
+    assert.equal(refused.code, 1);
+    assert.match(refused.out, /gateway-2 cannot use the route late\.example .*ECONNREFUSED/);
+    t.after((await mailCatcher('0.0.0.0', LATE_PORT)).close);
     const mail = numberedMail({ 'Postfix, outgoing': viaPostfix });
     t.after(mail.stop);
     const holders = pair.holders();
@@ -414,6 +419,7 @@ describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () 
   });
 
   it('passes the drill behind HAProxy, and fails it with a name that leads to one gateway only', async (t) => {
+    t.after((await mailCatcher('0.0.0.0', LATE_PORT)).close);
     async function drillAt(name: string) {
       await pair.first.sealgate(
         'cluster',

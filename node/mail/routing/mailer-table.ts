@@ -208,7 +208,8 @@ function mxDestination(domain: string, tls: TlsLevel): DestinationSpec {
   return { key: `mx/${domain}/${tls}`, target, port: SMTP_PORT, tls, user: null, passwordFile: null };
 }
 
-function toDestinationSpec(row: RouteRow, domain: string, tls: TlsLevel): DestinationSpec {
+/** `domain` is the recipient's. */
+export function toDestinationSpec(row: RouteRow, domain: string, tls: TlsLevel): DestinationSpec {
   const { host, port, otherHosts = [], spread = false, connectionsMax, mailsPerMinute } = row;
   const target = toHopTarget(host, domain);
   const fallbackHops = otherHosts.flatMap((text) => {

@@ -21,6 +21,7 @@ import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { type CloudFile, type CloudRoute, routeDigest } from '#node/storage/queue/cloud-file.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import { createSealedFileReader, type OpenBox } from './queue/queue-key.ts';
+import type { TestedRoute } from './route-test.ts';
 
 const POLL_MS = 250; // The same interval as in `receive`, so that accepted mail is not sent by an outdated route.
 const START_ATTEMPTS_MAX = 40; // `protect` may still be encrypting the file to a new queue key.
@@ -28,6 +29,7 @@ const START_ATTEMPTS_MAX = 40; // `protect` may still be encrypting the file to 
 export interface CloudRoutes {
   /** Returns a router that tries these routes first. */
   wrapRouter(fallback: Router): Router;
+  listRoutes(): TestedRoute[];
   stop(): void;
 }
 
@@ -135,6 +137,15 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
         ? toDestinationSpec(found.route, found.direction)
         : fallback(address, requireTls, reentersGateway, header);
     },
+    listRoutes: () =>
+      routes
+        .filter(({ returns }) => returns)
+        .flatMap((route) =>
+          (['in', 'out'] as const).map((direction) => ({
+            label: `${route.name} (${direction === 'in' ? route.host : route.relayHost}:${route.port})`,
+            spec: toDestinationSpec(route, direction),
+          })),
+        ),
     stop,
   };
 }

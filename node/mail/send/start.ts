@@ -43,6 +43,7 @@ import { openStateJournal } from './queue/state-journal.ts';
 import { watchFolder } from './queue/watched-folder.ts';
 import { type CommandRunner, createCommandRunner, createEtrnRequestHandler } from './queue-commands.ts';
 import { createReportEnqueuer, type OriginalReader } from './reports.ts';
+import { createRouteTestHandler, toTestedRoute } from './route-test.ts';
 import { createScheduler } from './scheduler.ts';
 import { createSettlement } from './settlement.ts';
 import { createDaneChecks } from './tls/dane-check.ts';
@@ -180,7 +181,21 @@ export async function startSending(
     if (queueId !== null) scheduler.submit(queueId, listed);
   };
   const ready = await watchFolder(layout.queueReady, onQueueFile, log);
-  const commands = await watchFolder(layout.queueCommands, runner.onFile, log);
+  const onRouteTest = createRouteTestHandler(layout.queueCommands, {
+    dial,
+    connectionSettings,
+    now,
+    log,
+    listRoutes: () => [
+      ...withStoredPasswords(settings).map(toTestedRoute),
+      ...(settings.tryOut ? [] : cloudRoutes.listRoutes()),
+    ],
+  });
+  const onCommandFile = (name: string): void => {
+    runner.onFile(name);
+    onRouteTest(name);
+  };
+  const commands = await watchFolder(layout.queueCommands, onCommandFile, log);
   const onEtrn = createEtrnRequestHandler(layout.queueRequests, scheduler, log);
   const etrnRequests = await watchFolder(layout.queueRequests, onEtrn, log);
   // Not a background job: an exception here is a bug, and must restart the process.

@@ -23,6 +23,8 @@ export interface GatewayFacts {
   readonly withoutHttps: readonly string[];
   readonly failingChannels: readonly string[];
   readonly uncheckedListeners: readonly string[];
+  /** Null if it has not tested its current routes. */
+  readonly failedRoutes: readonly string[] | null;
 }
 
 export interface ChecklistFacts extends Pick<ServiceDeps, 'models' | 'settings'> {
@@ -89,6 +91,12 @@ export function checklistProblems(
     ({ lastTested, isOld: isStale }) => !lastTested || lastTested.begunAt < redirectedAt || isStale,
   );
   const notDrilled = names.filter((name) => !drill?.gateways.includes(name));
+  const failedRoutes = gateways.flatMap(({ name, facts }) =>
+    (facts?.failedRoutes ?? []).map((route) => `${name}: ${route}`),
+  );
+  const withUntestedRoutes = gateways
+    .filter(({ facts }) => facts?.failedRoutes === null)
+    .map(({ name }) => name);
   const administrators = listGatewayApprovers(models).filter(
     (operator) => operator.roles.includes('administrator') && hasOwnCredentials(models, operator),
   );
@@ -126,8 +134,11 @@ export function checklistProblems(
     ),
     failover:
       problemIf(names.length < 2, 'singleGateway') ??
+      problemWith(failedRoutes, 'routesFailed') ??
       problemIf(drill?.state === 'failed', 'drillFailed') ??
-      problemWith(drill?.state === 'passed' ? notDrilled : names, 'notDrilled'),
+      problemWith(drill?.state === 'passed' ? notDrilled : names, 'notDrilled') ??
+      problemWith(unreachable, 'unreachable') ??
+      problemWith(withUntestedRoutes, 'routesUntested'),
   };
 }
 

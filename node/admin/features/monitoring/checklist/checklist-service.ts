@@ -10,6 +10,7 @@ import {
 import type { DrillReport } from '#domain/admin/system/drill-report.ts';
 import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
 import { publishedFindings } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
+import { readFailedRoutes } from '#node/admin/features/system/drill/route-check.ts';
 import type { ServerList } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
@@ -44,7 +45,12 @@ const names = z.array(z.string()).readonly();
 const CHECKLIST_FACTS = definePeerRequest(
   'checklist-facts',
   z.object({}),
-  z.object({ withoutHttps: names, failingChannels: names, uncheckedListeners: names }),
+  z.object({
+    withoutHttps: names,
+    failingChannels: names,
+    uncheckedListeners: names,
+    failedRoutes: names.nullable().default(null),
+  }),
 );
 
 export function createGoLiveChecklist(deps: ChecklistDeps) {
@@ -61,6 +67,7 @@ export function createGoLiveChecklist(deps: ChecklistDeps) {
       )
       .map(({ name }) => name),
     uncheckedListeners: uncheckedListeners(deps),
+    failedRoutes: readFailedRoutes(deps),
   });
 
   const setDismissed =

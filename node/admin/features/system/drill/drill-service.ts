@@ -27,13 +27,16 @@ import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { PEER_ACTION_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import { ROUTE_TEST_RESPONSE_MS, routeResultsSchema } from '#node/storage/queue/route-test-request.ts';
 import { buildDrillFacts, type DrillFacts, drillNote, listDrillEndpoints } from './drill-facts.ts';
 import { formatEndpoint, ROUND_TIMING, runRound } from './drill-round.ts';
 import { obstacleText } from './drill-texts.ts';
 import { type Endpoint, type KnownGateway, probe } from './probe.ts';
+import { testLocalRoutes, toRouteNotes } from './route-check.ts';
 
 const RETURN_TIMEOUT_MS = 60_000; // Longer than a round's run level lasts.
 const ROUND_TIMEOUT_MS = ROUND_TIMING.limitMs + 2 * PEER_ACTION_TIMEOUT_MS;
+const ROUTES_TIMEOUT_MS = ROUTE_TEST_RESPONSE_MS + PEER_ACTION_TIMEOUT_MS;
 const POLL_MS = 1000;
 /** keepalived and load balancers need a few checks before they use a gateway again. */
 const SETTLE_MS = 6000;
@@ -47,13 +50,14 @@ const roundSchema = z.object({
 
 const DRILL_FACTS = definePeerRequest('drill-facts', z.object({}), z.custom<DrillFacts>());
 const DRILL_REPORT = definePeerRequest('drill-report', z.object({}), z.custom<DrillReport | null>());
+const DRILL_ROUTES = definePeerRequest('drill-routes', z.object({}), routeResultsSchema.nullable());
 const DRILL_ROUND = definePeerRequest('drill-round', roundSchema, z.custom<DrillMeasurement[] | null>());
 
 export interface DrillPlan {
   /** In the order in which they would be taken out of service. */
   readonly gateways: readonly string[];
   readonly endpoints: readonly Endpoint[];
-  /** Listeners that would be left out. */
+  /** Listeners and routes that would be left out. */
   readonly untested: readonly DrillNote[];
   /** The drill can start only if there are none. */
   readonly obstacles: readonly DrillNote[];
@@ -127,6 +131,17 @@ export function createFailoverDrill(
     return { gateways, obstacles };
   }
 
+  /** A round moves mail to the other gateways, so each must be able to deliver it. */
+  async function testRoutes(members: readonly Member[]) {
+    const requests = members.map(async ({ node, name, isSelf }) => ({
+      gateway: name,
+      results: await (isSelf
+        ? testLocalRoutes(deps)
+        : sendRequest(peerProxy, node, DRILL_ROUTES, {}, ROUTES_TIMEOUT_MS)),
+    }));
+    return toRouteNotes(await Promise.all(requests));
+  }
+
   /** The newest drill that any gateway knows of. */
   async function findLatestReport(): Promise<DrillReport | null> {
     const requests = (await listMembers()).map(async ({ node, name, isSelf }) => {
@@ -151,6 +166,8 @@ export function createFailoverDrill(
     for (const server of new Set(certificateSets.flatMap(Object.keys)))
       if (new Set(certificateSets.map((byServer) => byServer[server])).size > 1)
         obstacles.push(drillNote('certificates', { server }));
+    const routes = await testRoutes(gateways.filter(({ facts }) => facts !== null));
+    obstacles.push(...routes.obstacles);
     const names = gateways.map(({ name }) => name);
     if (settings.service.name === undefined && settings.service.addresses.length === 0)
       return {
@@ -160,7 +177,12 @@ export function createFailoverDrill(
         obstacles: [...obstacles, drillNote('no-address')],
       };
     const reachable = await reachableEndpoints(gateways, skip);
-    return { ...reachable, gateways: names, obstacles: [...obstacles, ...reachable.obstacles] };
+    return {
+      gateways: names,
+      endpoints: reachable.endpoints,
+      untested: [...reachable.untested, ...routes.untested],
+      obstacles: [...obstacles, ...reachable.obstacles],
+    };
   }
 
   async function reachableEndpoints(gateways: readonly KnownGateway[], skip: readonly DrillService[]) {
@@ -256,6 +278,7 @@ export function createFailoverDrill(
   const peerHandlers = [
     peerHandler(DRILL_FACTS, loadLocalFacts),
     peerHandler(DRILL_REPORT, () => current),
+    peerHandler(DRILL_ROUTES, () => testLocalRoutes(deps)),
     peerHandler(DRILL_ROUND, runLocalRound),
   ];
   return { service, peerHandlers };

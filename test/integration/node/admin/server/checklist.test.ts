@@ -1,5 +1,6 @@
 /** The go-live checklist, computed from a real event log and from what another gateway reports. */
 import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
 import { it, type TestContext } from 'node:test';
 import { BACKUP_PLAN_STREAM, backupPlanDecider } from '#domain/admin/backup/backup-plan.ts';
 import { type BackupResult, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
@@ -15,13 +16,20 @@ import {
 } from '#node/admin/features/monitoring/checklist/checklist-problems.ts';
 import { createGoLiveChecklist } from '#node/admin/features/monitoring/checklist/checklist-service.ts';
 import { publicRootsService } from '#node/admin/features/pki/public-roots/public-roots-service.ts';
+import { testLocalRoutes } from '#node/admin/features/system/drill/route-check.ts';
 import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
+import { createRouteTestHandler } from '#node/mail/send/route-test.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { realParts } from '#test/support/node/admin/server/real-parts.ts';
 
-const NOTHING_WRONG: GatewayFacts = { withoutHttps: [], failingChannels: [], uncheckedListeners: [] };
+const NOTHING_WRONG: GatewayFacts = {
+  withoutHttps: [],
+  failingChannels: [],
+  uncheckedListeners: [],
+  failedRoutes: [],
+};
 
 const server = (
   name: ServerRow['server'],
@@ -162,7 +170,20 @@ it('does not tick what another gateway lacks or cannot confirm', async (t) => {
   world.drill = { ...drill, state: 'failed', gateways: [parts.settings.node, 'gw-2'] };
   assert.equal(await stateOf('failover'), 'drillFailed');
   world.drill = { ...world.drill, state: 'passed' };
+  assert.equal(await stateOf('failover'), 'unreachable gw-2');
+  world.peer = { ...NOTHING_WRONG, failedRoutes: ['* (relay.example:587)'] };
+  assert.equal(await stateOf('failover'), 'routesFailed gw-2: * (relay.example:587)');
+  world.peer = NOTHING_WRONG;
+  assert.equal(await stateOf('failover'), `routesUntested ${parts.settings.node}`);
+  const testing = testLocalRoutes(parts);
+  const { queueCommands } = parts.layout;
+  readdirSync(queueCommands).forEach(
+    createRouteTestHandler(queueCommands, { listRoutes: () => [] } as never),
+  );
+  await testing;
   assert.equal(await stateOf('failover'), 'done');
+  parts.settings.send.routes.push({ domain: '*', host: 'relay.example', port: 25, tls: 'verified' } as never);
+  assert.equal(await stateOf('failover'), `routesUntested ${parts.settings.node}`);
 });
 
 it('accepts no expired certificate, and the built-in CA for the admin UI only', () => {

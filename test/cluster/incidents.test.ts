@@ -1,0 +1,146 @@
+/**
+ * What the channels hear of short failures in a pair, and what the drill finds out about each gateway's routes.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { after, before, it } from 'node:test';
+import { SMTPServer } from 'smtp-server';
+import type { AlertMessage } from '#node/admin/features/monitoring/alerts/alert-messages.ts';
+import type { PastAlert } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
+import type { ChecklistRow } from '#node/admin/features/monitoring/checklist/checklist-service.ts';
+import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
+import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+
+const WITHIN_MS = 120_000;
+const PASSWORD = 'the password of the smart host';
+let cluster: ScratchCluster;
+let voter: Gateway;
+let standby: Gateway;
+let standbyPasswordFile: string;
+let transactions = 0;
+const received: AlertMessage[] = [];
+const hook = createServer(async (request, response) => {
+  received.push(...(JSON.parse(await text(request)) as { alarms: AlertMessage[] }).alarms);
+  response.end();
+});
+const smartHost = new SMTPServer({
+  disabledCommands: ['STARTTLS'],
+  allowInsecureAuth: true,
+  onAuth: ({ password }, _, done) =>
+    password === PASSWORD ? done(null, { user: 'gateway' }) : done(new Error('wrong password')),
+  onMailFrom(_address, _session, done) {
+    transactions += 1;
+    done();
+  },
+});
+
+before(async () => {
+  await once(hook.listen(0, '127.0.0.1'), 'listening');
+  await once(smartHost.listen(0, '127.0.0.1'), 'listening');
+  // No lasting alert is raised, however slow the machine is.
+  const settings = { alarms: { raiseAfterMs: 3_600_000 }, fetch: { allowPrivate: ['127.0.0.1/32'] } };
+  cluster = await ScratchCluster.start({ settings });
+  voter = cluster.first;
+  await cluster.init();
+  await addDomain(voter, 'ours.example');
+  const target = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/`;
+  await voter.admin.mutate('alarms.setChannel', { name: 'hook', kind: 'webhook', target });
+  await voter.admin.mutate('alarms.setChannel', { name: 'team', kind: 'mail', target: 'it@ours.example' });
+  standbyPasswordFile = join(cluster.folder, 'password');
+  writeFileSync(standbyPasswordFile, 'outdated');
+  const { port } = smartHost.server.address() as AddressInfo;
+  const route = { domain: 'partner.example', host: '127.0.0.1', port, tls: 'none', user: 'gateway' };
+  standby = await cluster.join('auto', voter, {
+    send: { routes: [{ ...route, passwordFile: standbyPasswordFile }] },
+  });
+  await cluster.whole(standby);
+});
+after(async () => {
+  await cluster?.remove();
+  hook.close();
+  smartHost.close();
+});
+
+const expected: string[] = [];
+
+/** Waits for these incidents. No others may have been sent. */
+async function expectIncidents(...summaries: string[]): Promise<void> {
+  expected.push(...summaries);
+  const viaWebhook = (): string[] =>
+    received.filter(({ event }) => event === 'incident').map(({ summary }) => summary);
+  const viaEmail = (): string[] =>
+    cluster.gateways
+      .flatMap(({ delivered }) => delivered)
+      .flatMap((mail) => decodeQuotedPrintable(mail.text).match(/^Incident \S+ reported by/gm) ?? []);
+  await until(
+    () => viaWebhook().length >= expected.length && viaEmail().length >= expected.length,
+    WITHIN_MS,
+    () => `${viaWebhook()}\n${viaEmail()}\n${cluster.output()}`,
+  );
+  assert.deepEqual(viaWebhook().sort(), expected.toSorted());
+  assert.equal(viaEmail().length, expected.length);
+}
+
+it('refuses the drill while a gateway cannot log in to its smart host, and sends nothing there', async () => {
+  const failover = async () =>
+    (await voter.admin.query<ChecklistRow[]>('checklist.list')).find(({ item }) => item === 'failover')!
+      .problem;
+  const { code, out } = await cli(voter.settingsFile, 'cluster', 'drill', '--reason', 'test');
+  assert.equal(code, 1);
+  assert.match(out, /gw-2 cannot use the route partner\.example \(127\.0\.0\.1:\d+\): .*535/);
+  assert.doesNotMatch(out, /gw-1 (cannot use|did not test)/);
+  assert.match(String((await failover())?.names), /^gw-2: partner\.example/);
+  writeFileSync(standbyPasswordFile, PASSWORD);
+  assert.doesNotMatch((await cli(voter.settingsFile, 'cluster', 'drill', '--dry-run')).out, /route/);
+  assert.deepEqual([(await failover())?.code, transactions], ['notDrilled', 0]);
+});
+
+it('reports a crash of a gateway and of a process, but no planned restart', async () => {
+  await standby.stop();
+  await standby.start();
+  await cluster.whole(standby);
+  await killWithEtcd(standby);
+  await standby.start();
+  await cluster.whole(standby);
+  process.kill(readLockHolder(voter.layout.root, 'fetch')!.pid, 'SIGKILL');
+  await expectIncidents('Crash or power loss on gw-2', 'Process crash on gw-1: fetch');
+  assert.doesNotMatch((await cli(standby.settingsFile, 'status')).out, /crash/i);
+});
+
+it('reports an outage of both gateways once', async () => {
+  await Promise.all([voter, standby].map(killWithEtcd));
+  await Promise.all([voter.start(), standby.start()]);
+  await expectIncidents('All gateways were down, after a crash or power loss on gw-1, gw-2');
+});
+
+it('reports a recovery, and keeps the incidents of the lost gateway', async () => {
+  const codes = async (): Promise<string[]> =>
+    (await standby.admin.query<PastAlert[]>('alarms.history'))
+      .filter((row) => row.isIncident)
+      .map(({ code }) => code);
+  // A gateway that is lost between sending an incident and saying so has it sent again.
+  const isSettled = (): boolean => !/"pending":\["/.test(readFileSync(standby.layout.incidents, 'utf8'));
+  await until(
+    async () => (await codes()).includes('cluster-outage') && isSettled(),
+    WITHIN_MS,
+    () => cluster.output(),
+  );
+  await killWithEtcd(voter);
+  await cluster.settled(standby, ({ writable }) => !writable);
+  await succeeds(
+    cli(standby.settingsFile, 'cluster', 'recover', '--confirm-dead', 'gw-1', '--reason', 'test'),
+  );
+  await expectIncidents('The cluster was recovered from a lost majority (generation 2)');
+  assert.ok((await codes()).includes('process-crashed'));
+});
