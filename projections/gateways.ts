@@ -7,9 +7,10 @@ import {
 } from '#domain/cluster/cluster.ts';
 import type { ClusterEvent } from '#domain/cluster/cluster-messages.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
+import { DIVERGENCE, divergenceId } from '#domain/cluster/divergence.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { StateProjection } from './folds.ts';
-import type { RecordedEvent } from './recorded-event.ts';
+import { type RecordedEvent, streamId } from './recorded-event.ts';
 
 /** A gateway's right to sign events. */
 export interface SignerSpan {
@@ -38,20 +39,28 @@ export interface Divergence {
 interface Gateways {
   readonly cluster: Cluster;
   readonly spans: readonly SignerSpan[];
+  /** Those that no operator has dismissed. */
   readonly divergences: readonly Divergence[];
+  /** The ids of the others. */
+  readonly dismissedDivergences: readonly string[];
   /** A gateway was removed, and the cluster key that it knows has not been replaced since. */
   readonly needsKeyRotation: boolean;
 }
+
+const without = (divergences: readonly Divergence[], id: string): Divergence[] =>
+  divergences.filter((divergence) => divergenceId(divergence) !== id);
 
 export class GatewaysProjection extends StateProjection<Gateways> {
   protected state: Gateways = {
     cluster: clusterDecider.initialState,
     spans: [],
     divergences: [],
+    dismissedDivergences: [],
     needsKeyRotation: false,
   };
 
   apply(event: RecordedEvent): void {
+    if (event.kind === 'DivergenceDismissed') this.#dismiss(streamId(event, DIVERGENCE) ?? '');
     if (event.stream !== CLUSTER_STREAM) return;
     const change = decodeEvent<ClusterEvent>(clusterDecider, event);
     let { spans, divergences, needsKeyRotation } = this.state;
@@ -66,10 +75,22 @@ export class GatewaysProjection extends StateProjection<Gateways> {
       needsKeyRotation = false;
     } else if (change.type === 'DivergenceFound') {
       const { node, generation, from, events, at } = change;
-      divergences = [...divergences, { node, generation, from, events, atMs: at }];
+      divergences = [
+        ...without(divergences, divergenceId(change)),
+        { node, generation, from, events, atMs: at },
+      ];
     }
     const cluster = clusterDecider.evolve(this.cluster, change);
-    this.state = { cluster, spans, divergences, needsKeyRotation };
+    this.state = { ...this.state, cluster, spans, divergences, needsKeyRotation };
+  }
+
+  #dismiss(id: string): void {
+    const { divergences, dismissedDivergences } = this.state;
+    this.state = {
+      ...this.state,
+      divergences: without(divergences, id),
+      dismissedDivergences: [...dismissedDivergences, id],
+    };
   }
 
   get cluster(): Cluster {
@@ -91,6 +112,10 @@ export class GatewaysProjection extends StateProjection<Gateways> {
 
   get divergences(): readonly Divergence[] {
     return this.state.divergences;
+  }
+
+  get dismissedDivergences(): readonly string[] {
+    return this.state.dismissedDivergences;
   }
 
   get needsKeyRotation(): boolean {

@@ -1,7 +1,7 @@
 /** Our private keys by id, owner and fingerprint. Holds only their public data. */
 
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
-import { type KeyRecord, keyRecordDecider } from '#domain/pki/keys/key-record.ts';
+import { hasSuccessor, type KeyRecord, keyRecordDecider } from '#domain/pki/keys/key-record.ts';
 import { evolve } from './folds.ts';
 import { IdIndex } from './id-index.ts';
 import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
@@ -75,7 +75,7 @@ export class OwnKeysProjection implements Projection<SavedOwnKeys> {
    */
   listByAddress(address: string): OwnKey[] {
     const keys = this.#byAddress.get(address.toLowerCase()).map((id) => this.#keys.get(id)!);
-    return keys.filter(({ facts, status }) => facts.technology !== 'openpgp' || status !== 'retired');
+    return keys.filter((key) => !hasSuccessor(key));
   }
 
   /** All records for an OpenPGP primary key: one per owner and per renewal. */

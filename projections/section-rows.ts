@@ -105,6 +105,7 @@ const PDF_AND_WEBMAIL_ROWS = {
         invitationEndsAtMs: account.invitedUntil,
         handedOver: account.handedOver,
         ...(account.isSuperseded && { superseded: true }),
+        ...(account.isRecovered && { recovered: true }),
         secondStepRemovedAtVersion: account.twoFactorRemovedVersion || null,
         language: account.language,
       })),

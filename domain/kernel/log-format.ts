@@ -116,7 +116,10 @@ const FORMATS: readonly ReadonlySet<string>[] = [
       'SettingsSharingEnabled SharedSettingsChanged SharedSettingsRolledBack ' +
       'WebmailAccountDiscarded WebmailAccountSuperseded ',
   ),
-  parseForms('RuleBookDraftSaved:8 RuleBookPublished:8 FirstRunAnswered:2 SharedSettingsChanged:2 '),
+  parseForms(
+    'DivergenceMerged DivergenceDismissed KeyRecovered WebmailAccountRecovered ' +
+      'RuleBookDraftSaved:8 RuleBookPublished:8 FirstRunAnswered:2 SharedSettingsChanged:2 ',
+  ),
 ];
 
 /** The newest format. This version reads it and all earlier ones. */

@@ -11,6 +11,7 @@ import { after, before, describe, it } from 'node:test';
 import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { assertReportsCondition } from './assert-condition.ts';
 
 let cluster: ScratchCluster;
@@ -104,7 +105,9 @@ describe('the survivor of a lost majority', () => {
     assert.equal(found?.generation, 1);
     assert.equal(found?.events, 1);
     assert.equal(status.members.find(({ name }) => name === 'gw-3')?.role, 'gateway');
-    assert.ok(readdirSync(join(third.layout.root, 'diverged')).length === 1);
+    const isPreserved = (): boolean =>
+      readdirSync(third.layout.diverged).join() === `${found?.node}-gen1.json`;
+    await until(isPreserved, 60_000, () => cluster.output());
     const rows = await third.admin.query<{ domain: string }[]>('people.domains');
     assert.ok(!rows.some(({ domain }) => domain === 'only-two-know.example'));
     await cluster.settled(first, ({ writable, progress }) => writable && progress.length === 0);

@@ -24,7 +24,7 @@ export function currentAccount(accounts: Accounts): WebmailAccount {
   const open = accounts.filter(isOpen);
   return (
     choosePreferred(accounts.filter(isCandidate)) ??
-    open.find(({ isSelfRegistered }) => !isSelfRegistered) ??
+    open.find(({ isSelfRegistered, isRecovered }) => !isSelfRegistered && !isRecovered) ??
     visibleAccounts(accounts.filter((account) => !isOpen(account)))[0] ??
     webmailAccountDecider.initialState
   );

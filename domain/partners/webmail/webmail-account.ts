@@ -107,6 +107,8 @@ export type WebmailAccountEvent = Timed<
   | { type: 'WebmailAccountErased'; publicKey: Base64Url }
   /** The account stays readable, but new messages go to another account of the address. */
   | { type: 'WebmailAccountSuperseded' }
+  /** The account was merged from a diverged history. It stays readable, and never receives new messages. */
+  | { type: 'WebmailAccountRecovered' }
   /** Takes the place of the opening event, and is always followed by an erasure. */
   | ({ type: 'WebmailAccountDiscarded' } & AccountNames)
   /** The webmail servers and the partner have been notified of the change. */
@@ -143,6 +145,7 @@ export interface WebmailAccount {
   /** The latest gateway-issued password was emailed in an invitation. */
   readonly isSelfRegistered: boolean;
   readonly isSuperseded: boolean;
+  readonly isRecovered?: true;
   readonly reminders: number;
   readonly closed: { readonly by: ClosedBy; readonly at: Instant } | null;
   /** Version of the last change that must be pushed to the webmail servers separately; null if they are up to date. */
@@ -208,6 +211,7 @@ export const webmailAccountDecider: Decider<
     WebmailChangeTold: 1, // "Told" means notified (legacy name).
     WebmailAccountErased: 1,
     WebmailAccountSuperseded: 1,
+    WebmailAccountRecovered: 1,
     WebmailAccountDiscarded: 1,
   },
   minSchemaVersion: (event) => ('lock' in event && event.lock === null ? 2 : 1),
@@ -286,7 +290,7 @@ export const webmailAccountDecider: Decider<
     switch (event.type) {
       case 'WebmailAccountOpened': {
         const { address, name, suffix = '', publicKey, lock, spoolId, sender, invitedUntil, at } = event;
-        const { firstPassword: _, ...previous } = account;
+        const { firstPassword: _, isRecovered: __, ...previous } = account;
         return {
           ...previous,
           ...NEW_PASSWORD_STATE,
@@ -351,6 +355,8 @@ export const webmailAccountDecider: Decider<
       }
       case 'WebmailAccountSuperseded':
         return { ...account, isSuperseded: true };
+      case 'WebmailAccountRecovered':
+        return { ...account, isSuperseded: true, isRecovered: true };
       case 'WebmailAccountDiscarded':
         return { ...account, ...pickNames(event), status: 'closed' };
       case 'WebmailAccountErased': {

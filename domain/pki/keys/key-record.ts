@@ -42,6 +42,8 @@ export interface KeyDetails {
   readonly secretErased?: true;
   /** The key was imported, and has since been renewed in an HSM. */
   readonly imported?: true;
+  /** The key was merged from a diverged history, and only decrypts. */
+  readonly recovered?: true;
 }
 
 /** The subject whose data key seals the secret. That data key is erased with the owner. */
@@ -90,6 +92,8 @@ export type KeyEvent = Timed<
   | { type: 'KeyHandleAdded'; gateway: string; uri: string }
   | { type: 'KeyHandleWithdrawn'; gateway: string }
   | { type: 'KeyRetired' }
+  /** Follows the first event of a key from a diverged history, which is retired from the start. */
+  | { type: 'KeyRecovered' }
   | { type: 'KeyErased' }
   | { type: 'KeyRevoked'; reason: KeyRevocationReason }
 >;
@@ -104,6 +108,10 @@ export type KeyRecord =
       readonly since: Instant;
     };
 
+/** Whether this is the record of an OpenPGP key from before its renewal. Its successor has all its secrets. */
+export const hasSuccessor = ({ status, facts }: Exclude<KeyRecord, { status: 'absent' }>): boolean =>
+  facts.technology === 'openpgp' && status === 'retired' && !facts.recovered;
+
 export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefusal> = {
   initialState: { status: 'absent' },
   schemas: {
@@ -115,6 +123,7 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
     KeyImported: 1,
     KeyUpdated: 1,
     KeyRetired: 1,
+    KeyRecovered: 1,
     KeyErased: 1,
     KeyRevoked: 1,
   },
@@ -205,6 +214,8 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
         return { status: 'absent' };
       case 'KeyRetired':
         return { ...key, status: 'retired' };
+      case 'KeyRecovered':
+        return { ...key, status: 'retired', facts: { ...key.facts, recovered: true } };
       case 'KeyRevoked':
         return { ...key, status: 'revoked' };
     }

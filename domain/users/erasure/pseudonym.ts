@@ -33,6 +33,12 @@ export const isPseudonym = (address: string): boolean =>
 export const addressDigest = (salt: string, address: string): string =>
   hash('sha256', `${salt} ${mentionKey(address)}`).slice(0, DIGEST_DIGITS);
 
+/** For an erasure that chose no pseudonym. `seed` must be unique to it. */
+export function derivePseudonym(address: string, seed: string): Pseudonym {
+  const salt = hash('sha256', seed).slice(0, DIGEST_DIGITS);
+  return { pseudonym: newPseudonym(salt, null), salt, digests: [addressDigest(salt, address)] };
+}
+
 /** Each alias and subaddress has a variant of the pseudonym, because two streams cannot be merged into one. */
 export function pseudonymFor({ pseudonym, salt, digests }: Pseudonym, name: string): string {
   const digest = addressDigest(salt, name);

@@ -45,6 +45,7 @@ import { noticesRouter } from '#node/admin/features/policy/notices/notices-route
 import { policyRouter } from '#node/admin/features/policy/rules/policy-router.ts';
 import { backupRouter } from '#node/admin/features/system/backup/backup-router.ts';
 import { clusterRouter } from '#node/admin/features/system/cluster/cluster-router.ts';
+import { divergencesRouter } from '#node/admin/features/system/divergences/divergences-router.ts';
 import { drillRouter } from '#node/admin/features/system/drill/drill-router.ts';
 import { endpointsRouter } from '#node/admin/features/system/endpoints/endpoints-router.ts';
 import { systemRouter } from '#node/admin/features/system/host/system-router.ts';
@@ -122,6 +123,7 @@ const featureRouters = {
   cloudGuide: cloudGuideRouter,
   devices: devicesRouter,
   cluster: clusterRouter,
+  divergences: divergencesRouter,
   endpoints: endpointsRouter,
   upgrade: upgradeRouter,
   drill: drillRouter,

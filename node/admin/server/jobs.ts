@@ -12,6 +12,7 @@ import { createPublicationUpdater } from '#node/admin/features/pki/discovery/pub
 import { createHsmHandlesJob } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
 import { createTlsRootsPublisher } from '#node/admin/features/pki/public-roots/publish-tls-roots.ts';
 import { publishDueDrafts } from '#node/admin/features/policy/rules/policy-service.ts';
+import { createDivergenceCleaner } from '#node/admin/features/system/divergences/local-divergences.ts';
 import { refreshEndpoints } from '#node/admin/features/system/endpoints/known-gateways.ts';
 import { recordPendingActions } from '#node/admin/features/system/host/action-record.ts';
 import {
@@ -90,6 +91,7 @@ export function createAdminJobs(
       detached: true,
       run: () => deps.eraseLocally(),
     },
+    { name: 'clean diverged events', ...FREQUENT_JOB, run: createDivergenceCleaner(deps) },
     { name: 'delete expired records', ...FREQUENT_JOB, intervalMs: 10 * SECOND_MS, run: deps.retention.poll },
     {
       name: 'update domain key statements',

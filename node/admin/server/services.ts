@@ -96,6 +96,10 @@ import { backupService } from '#node/admin/features/system/backup/backup-service
 import { backupAlerts } from '#node/admin/features/system/backup/backup-status.ts';
 import { builtInWebmailService } from '#node/admin/features/system/built-in-webmail/built-in-service.ts';
 import { clusterService } from '#node/admin/features/system/cluster/cluster-service.ts';
+import {
+  divergenceAlerts,
+  divergencesService,
+} from '#node/admin/features/system/divergences/divergences-service.ts';
 import { createFailoverDrill } from '#node/admin/features/system/drill/drill-service.ts';
 import { endpointsService } from '#node/admin/features/system/endpoints/endpoints-service.ts';
 import { systemAlerts } from '#node/admin/features/system/host/local-host.ts';
@@ -253,6 +257,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     settings: sharedSettings.alerts,
     serviceAddress: addressAlerts(deps.addressMonitor),
     upgrade: upgradeAlerts(models),
+    divergences: divergenceAlerts(models),
   };
   const status = statusService(deps, alertSources);
   const upgradeManager = createUpgradeManager(
@@ -347,6 +352,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     cloudGuide: createCloudGuideService({ ...deps, traces: trace, cloud }),
     devices: createDevicesService(deps),
     cluster: clusterService(deps),
+    divergences: divergencesService({ ...deps, ca }),
     endpoints: endpointsService(deps),
     upgrade: upgradeManager.service,
     drill: drill.service,

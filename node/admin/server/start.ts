@@ -176,6 +176,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   } = shutdown.add(createServices(serverDeps, ACCESS_RULES));
   const servePeerRequest = createPeerRequestDispatcher([
     ...services.system.peerHandlers,
+    ...services.divergences.peerHandlers,
     ...upgradeManager.peerHandlers,
     ...tls.peerHandlers,
     ...codes.peerHandlers,

@@ -146,7 +146,7 @@ function processFolderPermissions(layout: Layout): FolderPermissions[] {
       skipBackup: true,
     },
     { path: layout.etcd, write: ['ledger'], skipBackup: true },
-    { path: join(layout.root, 'diverged'), write: ['ledger'], skipBackup: true },
+    { path: layout.diverged, write: ['ledger', 'web'], skipBackup: true },
     {
       path: layout.cluster,
       write: ['ledger'],

@@ -69,13 +69,14 @@ export function applyPermissions(layout: Layout, users: SystemUsers): void {
   if (!isUnchanged) writeFileSync(stampFile, fingerprint, { flush: true });
 }
 
-/** The log from before a join, which `ledger` searches for events that the cluster lacks. */
+/** The log from before a join, which `ledger` searches for events that the cluster lacks, and the node key that opens their secrets. */
 function preJoinLogPermissions({ root }: Layout): FolderPermissions[] {
   mkdirSync(root, { recursive: true, mode: 0o700 });
   return readdirSync(root)
     .filter((name) => name.startsWith('before-join-'))
     .flatMap((name): FolderPermissions[] => [
-      { path: join(root, name), write: [], traverse: ['ledger'], skipBackup: true },
+      { path: join(root, name), write: [], traverse: ['ledger', 'keys'], skipBackup: true },
+      { path: join(root, name, 'keys'), write: ['keys'], skipBackup: true },
       { path: join(root, name, 'ledger'), write: ['ledger'], skipBackup: true },
     ]);
 }

@@ -27,7 +27,16 @@ export function listCertifiedKeys(models: ReadModels, address: string): Certifie
   const keys = new Map(
     models.ownKeys.listByAddress(address).map((key) => [getPublicKeyInfo(key).sha256, key]),
   );
-  return models.certificates.listAllByAddress(address).flatMap((certificate) => {
+  const certificates = models.certificates.listAllByAddress(address);
+  // The assignment through which a recovered key was found is not merged, since it would also apply to new mail.
+  for (const [sha256, { facts }] of keys)
+    if (facts.recovered)
+      certificates.push(
+        ...models.certificates
+          .listByKey(sha256)
+          .filter((other) => !certificates.some((known) => known.facts.sha256 === other.facts.sha256)),
+      );
+  return certificates.flatMap((certificate) => {
     const key = keys.get(certificate.facts.publicKeySha256);
     return key === undefined ? [] : [{ certificate, key }];
   });

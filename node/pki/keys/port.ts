@@ -213,6 +213,8 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
   eraseDataKey(request: { subject: string; keyIds: readonly string[] }): Promise<void>;
   /** Moves a data key from the offline journal to all gateways. Idempotent. */
   replicateDataKey(request: { subject: string }): Promise<void>;
+  /** Seals a secret from a diverged history for the same stream of this log. Errors: `unavailable`, `malformed`. */
+  resealDivergedSecret(request: DivergedSecret): Promise<RecordedSecret>;
   sign(request: { keyId: string; scheme: SignatureScheme; tbs: Uint8Array }): Promise<Uint8Array>;
   /** Decrypts the key of one spooled message, which `receive` sealed to the spool's public key (sealed-file.ts). */
   openSealedKey(request: { box: Uint8Array }): Promise<Uint8Array>;
@@ -235,6 +237,19 @@ export interface SecretEventRef {
   readonly stream: string;
   readonly version: number;
   readonly kind: string;
+}
+
+export interface DivergedSecret {
+  readonly secret: RecordedSecret;
+  /** The event that carried it there. Only its version can change, so it never reaches another owner. */
+  readonly eventRef: SecretEventRef;
+  readonly newVersion: number;
+  /** Its data key, wrapped with a cluster key of that history. */
+  readonly dataKey: Uint8Array;
+  /** That history's cluster keys, sealed to the node key that this machine had then. */
+  readonly clusterKeyBox: Uint8Array | null;
+  /** The `before-join-…` directory with that node key; null if it is the current one. */
+  readonly formerDirectory: string | null;
 }
 
 // The part of KeysPort that distributes and rotates the cluster key. Errors are as described above.
@@ -381,6 +396,7 @@ export const KEYS_METHODS: Methods<KeysPort> = {
   loadTemporaryKey: true,
   eraseDataKey: true,
   replicateDataKey: true,
+  resealDivergedSecret: true,
   movePdfPassword: true,
   pdfMailboxName: true,
   eraseCaKeys: true,

@@ -73,6 +73,10 @@ const LAYOUT_FATES: Readonly<Record<LayoutPath, FileFate>> = {
   cluster: machine("This member's identity and credentials"),
   clusterFile: machine("This member's identity"),
   // A stale copy could undo changes.
+  // A backup would keep the keys that an operator has discarded.
+  diverged: withoutBackup(
+    machine('Changes that a recovery missed, until an operator merges or dismisses them'),
+  ),
   etcd: withoutBackup(replicated('Every gateway has the whole log, from which etcd can be started again')),
 
   receiveTls: OWN_CERTIFICATE,
@@ -167,8 +171,6 @@ const OTHER_FATES: Readonly<Record<string, FileFate>> = {
   cache: withoutBackup(cache('Compiled code')),
   models: withoutBackup(derived('Read models')),
   'webmail-only': machine('Marks a machine that runs only a webmail server'),
-  // It may contain keys that have since been erased.
-  diverged: withoutBackup(SET_ASIDE),
   'before-join-*': SET_ASIDE,
   'cluster-removed-*': SET_ASIDE,
   'etcd-removed-*': SET_ASIDE,

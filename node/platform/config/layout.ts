@@ -228,6 +228,8 @@ function buildPaths(root: string) {
     clusterFile: path('cluster', 'cluster.json'),
     /** etcd's data, process id and log, one folder per generation. */
     etcd: path('etcd'),
+    /** Events that only an older generation had (node/storage/ledger/diverged-events.ts). */
+    diverged: path('diverged'),
     /** Where a backup is unpacked for verification or restore. Otherwise empty or absent. */
     unpackedBackup: path('unpacked'),
     /**

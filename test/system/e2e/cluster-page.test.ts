@@ -252,10 +252,41 @@ describe('the cluster page', () => {
     assert.equal(fake.cluster.departure?.aim, 'empty');
   });
 
+  it('lists, merges and dismisses diverged events, and warns before it discards keys', async () => {
+    fake.cluster = { ...pairWithWitness, divergences: degraded['gateway-gone'].divergences };
+    const dialog = page.getByRole('dialog');
+    await page.goto(`${web.url}/cluster`);
+    await page.getByRole('button', { name: 'Show events' }).click();
+    await dialog.getByRole('row', { name: /dora@example.org.*To merge/ }).waitFor();
+    await accessible('diverged events');
+    await page.keyboard.press('Escape');
+    await page.getByRole('button', { name: 'Dismiss', exact: true }).click();
+    await dialog.getByText('What has not been merged is lost for good').waitFor();
+    await dialog.getByLabel('Reason').fill('too early');
+    assert.ok(await dialog.getByRole('button', { name: 'Dismiss' }).isDisabled());
+    await dialog.getByRole('button', { name: 'Cancel' }).click();
+    for (const [action, result] of [
+      ['Merge', 'There is nothing to merge'],
+      ['Dismiss', 'Diverged events dismissed'],
+    ] as const) {
+      await page.getByRole('button', { name: action, exact: true }).click();
+      await dialog.getByLabel('Reason').fill('the disk is back');
+      await dialog.getByRole('button', { name: action }).click();
+      await page.getByText(result).first().waitFor();
+      await dialog.waitFor({ state: 'hidden' });
+    }
+    assert.deepEqual(
+      fake.commands.slice(-2).map(({ name }) => name),
+      ['merge', 'dismiss'],
+    );
+    fake.cluster = pairWithWitness;
+  });
+
   it('recovers without the lost members once they are confirmed to be off', async () => {
     fake.cluster = degraded['no-majority'];
     await page.goto(`${web.url}/cluster`);
     await page.getByRole('button', { name: 'Recover cluster' }).click();
+    await page.getByText('This gateway may have missed changes since').waitFor();
     await page.getByRole('checkbox', { name: 'gw-2' }).check();
     await page.getByLabel('Reason').fill('fire in Hamburg');
     await page.getByLabel('Type gw-1 to confirm').fill('gw-1');

@@ -13,6 +13,7 @@ import { trpc } from '#ui/api/query-client.ts';
 import type { ClusterMember, ClusterStatus } from '#ui/api/types.ts';
 import { useSession } from '#ui/auth/use-session.ts';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { formatDateTime } from '#ui/components/format.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText } from '#ui/components/text.tsx';
@@ -202,6 +203,7 @@ function RecoverDialog({ status, onClose }: { status: ClusterStatus; onClose(): 
   const form = useForm({ name: '', password: '', code: '' });
   const policy = useQuery(trpc.approvals.policy.queryOptions());
   const needsApproval = policy.data?.demandedFor.includes('recover-cluster') ?? false;
+  const plan = useQuery(trpc.cluster.recoverPlan.queryOptions(undefined, { gcTime: 0 }));
   return (
     <ReasonDialog
       {...dialogTexts(t, 'cluster.recover', { generation: status.generation + 1 })}
@@ -223,6 +225,13 @@ function RecoverDialog({ status, onClose }: { status: ClusterStatus; onClose(): 
         <Notice tone="bad" title={t('cluster.recover.sure')}>
           {t('cluster.recover.sureText')}
         </Notice>
+        <QueryResult query={plan}>
+          {({ upToDateAtMs }) => (
+            <Notice tone="warn" title={t('cluster.recover.missed', { time: formatDateTime(upToDateAtMs) })}>
+              {t('cluster.recover.missedText')}
+            </Notice>
+          )}
+        </QueryResult>
         <Checkbox.Group label={t('cluster.recover.dead')} value={deadNodes} onChange={setDeadNodes}>
           <Stack gap="xs" mt="xs">
             {others.map(({ node, name, site }) => (

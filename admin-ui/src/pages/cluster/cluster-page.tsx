@@ -17,6 +17,7 @@ import { toast } from '#ui/components/toast.tsx';
 import { AddressCard } from './address-card.tsx';
 import { type ClusterDialog, ClusterDialogs } from './cluster-dialogs.tsx';
 import { ClusterKeyCard } from './cluster-key-card.tsx';
+import { DivergenceCards } from './divergence-card.tsx';
 import { DrillCard } from './drill-card.tsx';
 import { EndpointsCard } from './endpoints-card.tsx';
 import { Members } from './members.tsx';
@@ -83,6 +84,7 @@ function CurrentCluster() {
                 onCreate={can('cluster.init') ? () => setDialog({ kind: 'create' }) : null}
               />
             )}
+            {status.divergences.length > 0 && <DivergenceCards key={status.divergences.length} />}
             {(isMember || !isDemo) && can('endpoints.mailSettings') && (
               <EndpointsCard members={status.members.map(({ node }) => node)} />
             )}

@@ -69,7 +69,6 @@ export function Members({ status, onOpen }: MembersProps) {
   const { t } = useTranslation();
   const can = useCan();
   const { condition, departure, members, reason, replacement, switchover, writable } = status;
-  const memberName = (node: string): string => members.find((member) => member.node === node)?.name ?? node;
   const createDialogOpener = (procedure: string, dialog: ClusterDialog): (() => void) | null =>
     can(procedure) ? () => onOpen(dialog) : null;
   const overview = useQuery(
@@ -98,7 +97,7 @@ export function Members({ status, onOpen }: MembersProps) {
         />
       )}
       {switchover !== null && <SwitchoverNotice switchover={switchover} />}
-      <StatusNotices status={status} memberName={memberName} />
+      <StatusNotices status={status} />
       <DataTable
         name={t('cluster.members')}
         title={t('cluster.members')}
@@ -151,16 +150,10 @@ function Recovery({ status, onOpen }: MembersProps) {
   );
 }
 
-/** The server's own notices: progress, warnings, advice and diverged histories. */
-function StatusNotices({
-  status,
-  memberName,
-}: {
-  status: ClusterStatus;
-  memberName: (node: string) => string;
-}) {
+/** The server's own notices: progress, warnings and advice. */
+function StatusNotices({ status }: { status: ClusterStatus }) {
   const { t } = useTranslation();
-  const { progress, warnings, advice, divergences } = status;
+  const { progress, warnings, advice } = status;
   const renderNotices = (texts: readonly string[], tone: Tone, title: string) =>
     texts.map((text) => (
       <Notice key={text} tone={tone} title={title}>
@@ -172,15 +165,6 @@ function StatusNotices({
       {renderNotices(progress, 'calm', t('cluster.progress'))}
       {renderNotices(warnings, 'warn', t('cluster.warning'))}
       {renderNotices(advice, 'calm', t('cluster.advice'))}
-      {divergences.map(({ node, generation, from, events }) => (
-        <Notice
-          key={`${node} ${generation}`}
-          tone="warn"
-          title={t('cluster.divergence.title', { node: memberName(node) })}
-        >
-          {t('cluster.divergence.text', { count: events, generation, from })}
-        </Notice>
-      ))}
     </>
   );
 }

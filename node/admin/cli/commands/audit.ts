@@ -249,7 +249,7 @@ export const commands: Commands = {
 };
 
 /** `certificate/3fa94c… bob@partner.example`. The JSON has the full stream name. */
-function formatSubject({ stream, name, redactedBy }: Output<'audit.events'>['rows'][number]): string {
+export function formatSubject({ stream, name, redactedBy }: Output<'audit.events'>['rows'][number]): string {
   const suffix = redactedBy ? ' (redacted)' : '';
   if (name === '') return stream + suffix;
   const [kind = '', id = ''] = stream.split('/');

@@ -29,6 +29,7 @@ import { joinParameters, readJoinToken } from '../core/join-token.ts';
 import { flatten, formatTime, indent, type Lines, plural, table } from '../core/output.ts';
 import { oneOf } from '../core/values.ts';
 import { addressCommands } from './cluster-address.ts';
+import { divergedCommands } from './cluster-diverged.ts';
 import { drillCommand } from './cluster-drill.ts';
 import { endpointCommands } from './cluster-endpoints.ts';
 import {
@@ -192,6 +193,7 @@ export const commands: Commands = {
   ...membershipCommands,
   ...endpointCommands,
   ...addressCommands,
+  ...divergedCommands,
 
   'cluster switchover': switchoverCommand,
   'cluster drill': drillCommand,
@@ -219,10 +221,14 @@ export const commands: Commands = {
       const status = await api.cluster.status.query();
       const members = names.map((name) => getMember(status, name));
       const dead = members.map(({ node }) => node);
-      const steps = recoverySteps(status, members);
-      if (dryRun) return print({ dead, steps }, steps);
+      const { upToDateAtMs } = await api.cluster.recoverPlan.query();
+      const steps = [
+        ...recoverySteps(status, members),
+        ...missedChangesWarning(status, members, upToDateAtMs),
+      ];
+      if (dryRun) return print({ dead, steps, upToDateAtMs }, steps);
       await api.cluster.recover.mutate({ confirmDead: dead, reason: requireOption(reason, 'reason') });
-      print({ dead, steps, done: true }, steps, 'see: sealgate cluster');
+      print({ dead, steps, upToDateAtMs, done: true }, steps, 'see: sealgate cluster');
     },
   }),
 
@@ -293,6 +299,17 @@ function formatStatus(status: Status, alerts: Output<'status.overview'>['alarms'
       (divergence) =>
         `!  ${divergence.node} kept ${divergence.events} events of generation ${divergence.generation} from position ${divergence.from} on, outside the log`,
     ),
+  ];
+}
+
+/** Only gateways can have changes that this one lacks. */
+function missedChangesWarning({ writable }: Status, dead: readonly Member[], upToDateAtMs: number): string[] {
+  const names = dead.flatMap(({ name, role }) => (role === 'witness' ? [] : name)).join(', ');
+  if (writable || names === '') return [];
+  return [
+    `!! this gateway may have missed changes since ${formatTime(upToDateAtMs)} UTC. Those that only ${names} recorded will be missing:`,
+    '   mail to new keys cannot be decrypted, and revocations, erasures and new rules do not apply',
+    `   keep the data directory of ${names}: after a rejoin, its keys, passwords, revocations and erasures can be merged`,
   ];
 }
 

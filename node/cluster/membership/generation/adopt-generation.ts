@@ -76,7 +76,7 @@ export async function adoptGeneration(
     const aside = onChain
       ? null
       : {
-          folder: join(layout.root, 'diverged', `gen${file.generation}-${Date.now()}`),
+          folder: join(layout.diverged, `gen${file.generation}-${Date.now()}`),
           node: file.node,
           generation: file.generation,
         };

@@ -1,6 +1,6 @@
 /**
- * Checks whether an older log that was set aside on this machine holds events missing from the current one. They stay
- * where they are, readable, and a `DivergenceFound` event records their existence.
+ * Checks whether an older log that was set aside on this machine holds events missing from the current one. A
+ * `DivergenceFound` event records their existence, and its reason says where they are.
  */
 
 import type { Position, StoredEvent } from '#consensus/event-log.ts';
@@ -11,6 +11,12 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 type LogReader = { read(from: Position, to?: Position): AsyncIterable<StoredEvent> };
+
+const KEPT_IN = 'kept in ';
+
+/** The folder that the reason of a `DivergenceFound` event names, or an empty string. */
+export const parseKeptFolder = (reason: string): string =>
+  reason.startsWith(KEPT_IN) ? reason.slice(KEPT_IN.length) : '';
 
 export interface DivergencePorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
@@ -34,7 +40,7 @@ export async function recordDivergence(
     const from = String(common + 1n);
     const command = { type: 'RecordDivergence', node, generation, from, events: eventCount, at } as const;
     const requestId = `divergence|${node}|${generation}|${from}|${eventCount}`;
-    const meta = { requestId, actor: `node/${node}`, reason: `kept in ${folder}`, atMs: at };
+    const meta = { requestId, actor: `node/${node}`, reason: KEPT_IN + folder, atMs: at };
     await execute(ports.ledger, clusterDecider, CLUSTER_STREAM, command, meta);
     return eventCount;
   } finally {
@@ -43,7 +49,7 @@ export async function recordDivergence(
 }
 
 /** Binary search. Both logs are hash chains, so they agree up to some position and nowhere after it. */
-async function findLastCommonPosition(
+export async function findLastCommonPosition(
   oldLog: LogReader,
   current: LogReader,
   last: Position,

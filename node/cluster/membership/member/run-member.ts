@@ -26,12 +26,17 @@ import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-binary.ts';
 import { etcdHasData, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { saveSpoolClaims } from '#node/cluster/membership/generation/known-spools.ts';
 import { findNewerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
+import {
+  listDivergedLogs,
+  preserveDivergence,
+} from '#node/cluster/membership/generation/preserve-divergence.ts';
 import { recordDivergence } from '#node/cluster/membership/generation/record-divergence.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { requestDrain } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import { createKeysClient } from '#node/pki/keys/client.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
+import { pause } from '#node/platform/runtime/pause.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import {
@@ -53,6 +58,7 @@ import { toObservedCluster } from './observed-cluster.ts';
 import { Reconciler } from './reconciler.ts';
 
 const POLL_MS = 5000; // Bounds how long a machine that was cut off takes to find the others, and a moved one to be found.
+const QUORUM_POLL_MS = 200;
 
 export interface RunMemberOptions {
   readonly context: ProcessContext;
@@ -203,12 +209,29 @@ export async function runMember(options: RunMemberOptions): Promise<OpenedLedger
     onMembersChanged();
     reconciler.start();
     membership.start();
-    if (!file.aside) return; // No log of an older generation is waiting to be checked for lost events.
+    await checkOlderLogs();
+  }
+
+  /** Looks for events that only an older log of this machine has. */
+  async function checkOlderLogs(): Promise<void> {
+    if (!file.aside && (await listDivergedLogs(ledger, layout)).length === 0) return;
+    // Events that have yet to arrive would otherwise count as missing from this log.
+    while (!log.status().writable && !stop.signal.aborted) await pause(QUORUM_POLL_MS, stop.signal);
+    if (stop.signal.aborted) return;
+    await waitForPosition(log, (await log.head('quorum')).position, logger, stop.signal);
+    if (stop.signal.aborted) return;
     const openOld = (folder: string) => openLocalLog(folder, identity);
-    const events = await recordDivergence({ ledger, log, openOld, nowMs: Date.now }, file.aside);
-    if (events > 0)
-      logger.warn({ events, folder: file.aside.folder }, 'events of an older generation were set aside');
-    save({ ...file, aside: null });
+    const divergencePorts = { ledger, log, openOld, nowMs: Date.now };
+    if (file.aside) {
+      const events = await recordDivergence(divergencePorts, file.aside);
+      if (events > 0)
+        logger.warn({ events, folder: file.aside.folder }, 'events of an older generation were set aside');
+      save({ ...file, aside: null });
+    }
+    for (const diverged of await listDivergedLogs(ledger, layout))
+      await preserveDivergence(divergencePorts, layout, diverged).catch((error: Error) =>
+        logger.error({ ...diverged, error: error.message }, 'cannot read the events of an older generation'),
+      );
   }
 
   async function recordGeneration(): Promise<void> {

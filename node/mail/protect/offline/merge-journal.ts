@@ -46,7 +46,7 @@ export async function mergeChanges(
     signal.throwIfAborted();
     const rule = ports.rules.find((candidate) => candidate.accepts(change));
     if (!rule) throw new Error(`this version cannot merge the offline change ${change[0].kind}`);
-    await mergeChange(ports, rule, change, log);
+    await mergeChange(ports.ledger, rule, change, log, (reason) => formatOfflineReason(ports.node, reason));
     await rule.finish?.(change, log);
     merged.add(change[0].id);
   }
@@ -113,11 +113,13 @@ function listSealedKeyIds({ changes }: OfflineJournal, { subject }: OfflineDataK
   });
 }
 
-async function mergeChange(
-  { ledger, node }: MergePorts,
-  rule: MergeRule,
+/** `formatReason` adds the events' origin to their reason. */
+export async function mergeChange(
+  ledger: MergePorts['ledger'],
+  rule: Pick<MergeRule, 'merge'>,
   change: Change,
   log: MergeLog,
+  formatReason: (reason: string) => string,
 ): Promise<void> {
   const { stream } = change[0];
   for (let attempt = 0; ; attempt++) {
@@ -127,7 +129,7 @@ async function mergeChange(
       if ((await log.read(ownStream)).some((event) => event.id === id)) return;
     const events = await rule.merge(change, log);
     if (events.length === 0) return;
-    const marked = events.map((event) => ({ ...event, reason: formatOfflineReason(node, event.reason) }));
+    const marked = events.map((event) => ({ ...event, reason: formatReason(event.reason) }));
     if (await tryAppend(ledger, marked, { stream, version }, attempt)) return;
   }
 }
@@ -140,7 +142,10 @@ function extractPseudonyms(stored: StoredEvent): Pseudonym[] {
   return [{ pseudonym: event.address, salt: event.of.salt, digests: [event.of.digest] }];
 }
 
-function createMergeLog({ ledger, node, nowMs }: MergePorts, journal: OfflineJournal): MergeLog {
+export function createMergeLog(
+  { ledger, node, nowMs }: Pick<MergePorts, 'ledger' | 'node' | 'nowMs'>,
+  journal: OfflineJournal,
+): MergeLog {
   const { base, changes } = journal;
   const ownIds = new Set(changes.flat().map(({ id }) => id));
   const isUnseen = ({ position, generation, id }: StoredEvent): boolean =>

@@ -166,6 +166,21 @@ export class ClusterKey {
     throw new KeysError('unavailable', `vault value ${name} cannot be unwrapped with this cluster key`);
   }
 
+  /** Like `unwrap`, with the keys in a box that was sealed to an earlier node key of this machine. */
+  async unwrapWithFormerKeys(
+    name: string,
+    wrapped: Uint8Array,
+    box: Uint8Array,
+    nodeKey: KeyObject,
+  ): Promise<Buffer> {
+    const keys = openClusterKeys(this.#deps.node, nodeKey, this.#deps.tokens, box);
+    const opened = await this.#tryAll(name, wrapped, keys).finally(() => {
+      for (const key of keys) key.destroy();
+    });
+    if (opened) return opened;
+    throw new KeysError('unavailable', `vault value ${name} cannot be unwrapped with the former cluster key`);
+  }
+
   /** Whether the value is wrapped with the current key. */
   isCurrent(name: string, wrapped: Uint8Array): boolean {
     return this.#currentKey.hasWrapped(name, wrapped);
@@ -179,8 +194,8 @@ export class ClusterKey {
     return this.#keys[0]!;
   }
 
-  async #tryAll(name: string, wrapped: Uint8Array): Promise<Buffer | null> {
-    for (const key of this.#keys) {
+  async #tryAll(name: string, wrapped: Uint8Array, keys = this.#keys): Promise<Buffer | null> {
+    for (const key of keys) {
       const opened = await key.unwrap(name, wrapped);
       if (opened) return opened;
     }

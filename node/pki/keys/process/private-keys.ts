@@ -12,6 +12,7 @@ import type { VaultPort } from '#node/storage/ledger/port.ts';
 import { exportRawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import type { ClusterKey } from './cluster-key.ts';
 import { type ClusterSecrets, macWithKey } from './cluster-secrets.ts';
+import { type DivergedSecretDeps, resealDivergedSecret } from './diverged-secrets.ts';
 import { createHsmKeyRef, type HsmKeys } from './hsm-keys.ts';
 import { type KeyCache, keyIdFromEventRef, type LoadedKey } from './key-cache.ts';
 import type { KeyRotator } from './key-rotator.ts';
@@ -61,6 +62,7 @@ interface Destination {
 }
 
 export interface KeysDeps {
+  readonly layout: DivergedSecretDeps['layout'];
   readonly keys: KeyCache;
   readonly hsmKeys: HsmKeys;
   readonly cluster: ClusterSecrets;
@@ -172,6 +174,7 @@ export function createKeysService(deps: KeysDeps): KeysPort {
       keys.evict(keyId);
     },
     replicateDataKey: ({ subject }) => vaultKeys.replicate(subject),
+    resealDivergedSecret: (request) => resealDivergedSecret(deps, request),
     async eraseDataKey({ subject, keyIds }) {
       await vault.delete(`data-key/${subject}`);
       for (const keyId of keyIds) keys.evict(keyId);

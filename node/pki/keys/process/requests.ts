@@ -123,6 +123,17 @@ export const REQUESTS: RequestSchemas<KeysPort> = {
   }),
   eraseCaKeys: z.strictObject({ authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/), keyId }),
   replicateDataKey: z.strictObject({ subject }),
+  resealDivergedSecret: z.strictObject({
+    secret: recordedSecretSchema,
+    eventRef: z.union([eventRef, pdfEventRef, webmailEventRef]),
+    newVersion: version,
+    dataKey: octets,
+    clusterKeyBox: octets.nullable(),
+    formerDirectory: z
+      .string()
+      .regex(/^before-join-[\w-]{1,80}$/)
+      .nullable(),
+  }),
   eraseDataKey: z.strictObject({
     subject: subject.regex(/^(person|partner|import|authority)\//),
     keyIds: z.array(keyId),

@@ -103,6 +103,7 @@ export async function runKeys(
       loadSecrets,
     });
   const keys = createKeysService({
+    layout,
     keys: keyCache,
     hsmKeys,
     cluster: clusterSecrets,

@@ -48,7 +48,7 @@ export const NOT_ATTEMPTED: ReadonlyMap<string, string> = new Map([
   ...explain('concerns only the caller’s own account', 'session'),
   ...explain(
     'needs a cluster; only cluster.token admits a machine',
-    'cluster upgrade drill serviceAddress settings.share',
+    'cluster divergences upgrade drill serviceAddress settings.share',
   ),
   ...explain('needs an HSM, from which keys do not leave', 'residentKeys keyHome'),
   ...explain('exists only in demo mode', 'mailbox'),

@@ -68,14 +68,6 @@ export function createOperatorsService(deps: ServiceDeps) {
       roles: [...ROLES, ...customRoles.all.keys()],
     });
   };
-  const countOtherAdministrators = (id: string): number =>
-    [...operators.all()].filter(
-      (operator) =>
-        operator.operatorId !== id &&
-        operator.status === 'enabled' &&
-        (operator.organisation ?? null) === null &&
-        operator.roles.includes('administrator'),
-    ).length;
   return {
     async list(): Promise<readonly OperatorRow[]> {
       return [...operators.all()].map(toOperatorRow);
@@ -97,7 +89,7 @@ export function createOperatorsService(deps: ServiceDeps) {
       const command = {
         type: 'SetScope',
         organisation: organisation === null ? null : requireKnownOrganisation(deps.models, organisation),
-        otherAdministrators: countOtherAdministrators(id),
+        otherAdministrators: countOtherAdministrators(deps.models, id),
       } as const;
       await perform(deps, operatorDecider, operatorStream(id), command, actor);
     },
@@ -107,7 +99,7 @@ export function createOperatorsService(deps: ServiceDeps) {
       const command = {
         type: 'ChangeRoles',
         ...assignedRoles,
-        otherAdministrators: countOtherAdministrators(id),
+        otherAdministrators: countOtherAdministrators(deps.models, id),
       } as const;
       await perform(deps, operatorDecider, operatorStream(id), command, actor);
     },
@@ -121,8 +113,20 @@ export function createOperatorsService(deps: ServiceDeps) {
     async setEnabled({ id, enabled }: { id: string; enabled: boolean }, actor: Actor) {
       const command = enabled
         ? { type: 'EnableOperator' as const }
-        : { type: 'DisableOperator' as const, otherAdministrators: countOtherAdministrators(id) };
+        : {
+            type: 'DisableOperator' as const,
+            otherAdministrators: countOtherAdministrators(deps.models, id),
+          };
       await perform(deps, operatorDecider, operatorStream(id), command, actor);
     },
   };
 }
+
+export const countOtherAdministrators = ({ operators }: ServiceDeps['models'], id: string): number =>
+  [...operators.all()].filter(
+    (operator) =>
+      operator.operatorId !== id &&
+      operator.status === 'enabled' &&
+      (operator.organisation ?? null) === null &&
+      operator.roles.includes('administrator'),
+  ).length;

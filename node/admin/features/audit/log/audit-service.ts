@@ -45,7 +45,7 @@ function formatPayload({ kind, payload }: StoredEvent): string {
   }
 }
 
-function toAuditRow(event: StoredEvent, name: string): AuditRow {
+export function toAuditRow(event: StoredEvent, name: string): AuditRow {
   return {
     position: String(event.position),
     stream: event.stream,

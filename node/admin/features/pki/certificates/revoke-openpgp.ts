@@ -1,7 +1,13 @@
 /** Revokes an OpenPGP key. One of our own keys then carries the revocation wherever it is published or sent. */
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { memoised } from '#domain/kernel/memoised.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
-import { type KeyRevocationReason, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
+import {
+  hasSuccessor,
+  type KeyRevocationReason,
+  keyRecordDecider,
+  keyStream,
+} from '#domain/pki/keys/key-record.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, refusal, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
@@ -36,20 +42,20 @@ export async function revokeOpenPgp(
     return;
   }
   // A key has one record per user. Records retired by a renewal are ignored.
-  const records = deps.models.ownKeys
-    .listByFingerprint(fingerprint)
-    .filter(({ status }) => status !== 'retired');
-  const [first] = records;
-  if (!first) throw new AdminRefusal('unknown', 'certificates.notFound');
+  const records = deps.models.ownKeys.listByFingerprint(fingerprint).filter((key) => !hasSuccessor(key));
+  if (records.length === 0) throw new AdminRefusal('unknown', 'certificates.notFound');
   const reason = REASONS[revocationReason];
-  const { keyId, publicKey } = first.facts;
   const { revokeOpenPgpKey } = await loadOpenPgpRenewal();
-  const signer = { keyId, publicKey: fromBase64Url(publicKey), keys: deps.keys };
-  const revoked = await revokeOpenPgpKey(signer, reason, actor.atMs).catch((error: unknown) => {
-    if (errorCode(error) !== 'no-such-key') throw error;
-    return null; // The primary key is kept elsewhere, so its holder must publish the revocation.
-  });
+  // A record from a diverged history may have other subkeys, which it must keep.
+  const revokedKeys = new Map<string, Promise<Uint8Array | null>>();
   for (const { facts } of records) {
+    const signer = { keyId: facts.keyId, publicKey: fromBase64Url(facts.publicKey), keys: deps.keys };
+    const revoked = await memoised(revokedKeys, facts.publicKey, () =>
+      revokeOpenPgpKey(signer, reason, actor.atMs).catch((error: unknown) => {
+        if (errorCode(error) !== 'no-such-key') throw error;
+        return null; // The primary key is kept elsewhere, so its holder must publish the revocation.
+      }),
+    );
     const command = { type: 'RevokeKey', reason } as const;
     const meta = metaForStep(actor, facts.keyId);
     const recordRevocation = (fields: { readonly publicKey?: string }): Promise<unknown> =>

@@ -13,6 +13,7 @@ import type { Message } from '#domain/kernel/text/message.ts';
 import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import {
   hasSealedCopy,
+  hasSuccessor,
   isImported,
   type KeyDetails,
   type KeyUsage,
@@ -91,8 +92,7 @@ function selectKeys({ ownKeys }: Models, rawTerms: readonly string[]): OwnKey[] 
 }
 
 /** The record of a user's OpenPGP key from before a renewal. Its successor has all its parts. */
-export const isSuperseded = ({ facts, status }: OwnKey): boolean =>
-  facts.technology === 'openpgp' && facts.owner.kind === 'person' && status === 'retired';
+export const isSuperseded = (key: OwnKey): boolean => key.facts.owner.kind === 'person' && hasSuccessor(key);
 
 const isRoot = ({ owner }: KeyDetails): boolean => owner.kind === 'authority' && owner.id === ROOT_CA_ID;
 

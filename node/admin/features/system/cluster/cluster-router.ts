@@ -88,6 +88,7 @@ export const clusterRouter = router({
   switchover: changeCluster
     .input(z.strictObject({ member: member.optional(), reason: optionalReason }))
     .mutation(forwardTo((services) => services.cluster.switchover)),
+  recoverPlan: readCluster.query(({ ctx }) => ctx.services.cluster.recoverPlan()),
   recover: mutationProcedure({
     access: 'cluster',
     scope: 'gateway',

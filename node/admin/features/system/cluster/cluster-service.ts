@@ -154,6 +154,12 @@ export function clusterService(
     /** Makes the standby of a pair the voter. Repeating the request with the same `member` changes nothing. */
     switchover: (request: { member?: string | undefined }, actor: Actor) =>
       mapErrors(switchoverService.begin(request, actor)),
+    /** Changes that other gateways recorded after `upToDateAtMs` may be missing here. */
+    async recoverPlan(): Promise<{ readonly upToDateAtMs: number }> {
+      const [{ upToDateAtMs }, head] = await mapErrors(Promise.all([ledger.offline.status(), ledger.head()]));
+      // An earlier release may not have recorded it.
+      return { upToDateAtMs: upToDateAtMs ?? (await ledger.read(head.position, 1))[0]?.atMs ?? 0 };
+    },
     /** Starts a new generation on this gateway. The `dead` members are permanently excluded. */
     recover: (request: { dead: readonly string[]; cancel: boolean }, actor: Actor) =>
       mapErrors(cluster.recover(request, actor)),

@@ -133,7 +133,7 @@ export interface ClusterStatus {
   readonly progress: readonly string[];
   /** The running step after which all intended voters will vote; empty if there is none. */
   readonly settling: string;
-  /** Divergent histories from older generations. They are kept on that gateway and are not part of the event log. */
+  /** Divergent histories from older generations. They are kept on that gateway, outside the event log, until an operator dismisses them. */
   readonly divergences: readonly {
     readonly node: string;
     readonly generation: number;

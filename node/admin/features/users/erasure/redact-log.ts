@@ -178,7 +178,7 @@ async function findOversizedStream(changes: readonly Change[]): Promise<Redactio
   return null;
 }
 
-async function* readAllEvents({ ledger }: ServiceDeps): AsyncGenerator<StoredEvent> {
+export async function* readAllEvents({ ledger }: ServiceDeps): AsyncGenerator<StoredEvent> {
   for (let from = 1n; ; ) {
     const events = await ledger.read(from, PAGE_EVENTS);
     let yieldAtMs = performance.now() + TIME_SLICE_MS;

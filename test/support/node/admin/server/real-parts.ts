@@ -14,6 +14,7 @@ import { createKeysClient } from '#node/pki/keys/client.ts';
 import type { HsmKeysDeps } from '#node/pki/keys/process/hsm-keys.ts';
 import { runKeys } from '#node/pki/keys/process/run-keys.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
@@ -33,9 +34,9 @@ export interface RealParts {
   stop(): Promise<void>;
 }
 
-/** With the mail domain example.org. */
-export async function realParts(hsm: HsmKeysDeps['hsm'] = null): Promise<RealParts> {
-  const running = await runningLedger();
+/** With the mail domain example.org. `copyOf`: starts with the log and keys of those idle parts. */
+export async function realParts(hsm: HsmKeysDeps['hsm'] = null, copyOf?: Layout): Promise<RealParts> {
+  const running = await runningLedger(copyOf);
   const { layout } = running;
   const ledger = running.client();
   const log = pino({ level: 'silent' });
@@ -66,7 +67,7 @@ export async function realParts(hsm: HsmKeysDeps['hsm'] = null): Promise<RealPar
     requestId: randomUUID(),
     atMs: nowMs(),
   });
-  await usersService(parts).addDomain({ domain: 'example.org' }, by('cli'));
+  if (!copyOf) await usersService(parts).addDomain({ domain: 'example.org' }, by('cli'));
   return {
     parts,
     by,

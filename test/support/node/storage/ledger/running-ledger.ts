@@ -1,5 +1,5 @@
 /** A ledger inside the test's process, on a scratch data folder, and clients for it. */
-import { mkdtemp, rm } from 'node:fs/promises';
+import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
@@ -18,9 +18,12 @@ export interface RunningLedger {
   dispose(): Promise<void>;
 }
 
-export async function runningLedger(): Promise<RunningLedger> {
+/** `copyOf`: starts with the log and node key of that idle data folder. */
+export async function runningLedger(copyOf?: Layout): Promise<RunningLedger> {
   const root = await mkdtemp(join(tmpdir(), 'sealgate-ledger-'));
   const layout = dataLayout(root);
+  if (copyOf)
+    for (const name of ['ledger', 'keys'] as const) await cp(copyOf[name], layout[name], { recursive: true });
   const settings = settingsSchema.parse({ data: root });
   const log = pino({ level: 'silent' });
   const clients: LedgerClient[] = [];

@@ -27,7 +27,7 @@ const NO_STATE = {
   'answers that change nothing before they are carried out': 'FirstRunAnswered FirstRunDeclined',
   'the state is at the identity provider':
     'ProviderGrantReceived ProviderAccountConfirmed ProviderCheckFailed ProviderAccountRefused',
-  'it is about the log itself': 'LogFormatRaised OfflineChangesMerged',
+  'it is about the log itself': 'LogFormatRaised OfflineChangesMerged DivergenceMerged',
 };
 
 /**

@@ -12,6 +12,7 @@ import { planReplacement, toReplacementRow } from '#node/cluster/membership/memb
 import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import type { RunningWeb } from '../running-web.ts';
 import { leaving, pairWithWitness, replacementOf, withoutMember } from './cluster-states.ts';
+import { fakeDivergences } from './fake-divergences.ts';
 import { fakeDrill } from './fake-drill.ts';
 import { fakeEndpoints } from './fake-endpoints.ts';
 import { fakeServiceAddress } from './fake-service-address.ts';
@@ -44,6 +45,7 @@ export function fakeCluster({ services }: RunningWeb): FakeCluster {
     cluster: fakeMembership(state, done),
     masterKey: fakeMasterKey(state, done),
     upgrade: fakeUpgrade(state, done),
+    divergences: fakeDivergences(state, done),
     drill: fakeDrill(done),
     serviceAddress: fakeServiceAddress(done),
     endpoints: fakeEndpoints,
@@ -86,6 +88,7 @@ function fakeMembership(state: FakeCluster, done: Done): AdminServices['cluster'
       state.cluster = withoutMember(state.cluster, member);
       done(`remove ${member}${force ? ' forced' : ''}`, by);
     },
+    recoverPlan: async () => ({ upToDateAtMs: Date.UTC(2026, 2, 2, 8, 15) }),
     recover: async ({ dead, cancel }, by) =>
       done(cancel ? 'recovery called off' : `recover ${dead.join(' ')}`, by),
     replacePlan: async ({ member }) => {

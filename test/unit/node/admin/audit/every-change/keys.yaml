@@ -100,6 +100,9 @@ key/k1:
   - KeyRetired: {}
   - KeyRevoked: { reason: superseded }
   - KeyErased: {}
+key/k9:
+  - KeyGenerated: { <<: *key, keyId: k9 }
+  - KeyRecovered: {}
 key/k2:
   - KeyImported: { <<: *key, keyId: k2, origin: pkcs12, secret: { ciphertext: SECRET } }
   - KeyMovedToHsm: { gateway: gw3, uri: uri }

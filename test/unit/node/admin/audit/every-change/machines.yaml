@@ -69,6 +69,8 @@ cluster:
   - WitnessRemoved: { node: w }
   - GatewayRemoved: { node: gw }
   - ClusterKeyRotated: { rotation: r }
+divergence/gw-gen1:
+  - DivergenceDismissed: { isForced: false }
 replacement:
   - ReplacementBegun: { node: gw, name: gw, role: voter, voters: 3, known: [], withoutDrain: false }
   - ReplacementEnded: { node: gw }

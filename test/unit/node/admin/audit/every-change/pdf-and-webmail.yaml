@@ -54,6 +54,7 @@ webmail-account/b@y.example:
   - WebmailAccountClosed: { by: operator }
   - WebmailAccountReopened: {}
   - WebmailAccountSuperseded: {}
+  - WebmailAccountRecovered: {}
   - WebmailAccountErased: { publicKey: ef }
 policy/sms:
   - SmsSettingsSet: { settings: { perDay: 50 }, secret: SECRET1 }

@@ -1,0 +1,28 @@
+/** Procedures for the events that a recovery missed, and that a returning gateway brought back. */
+import { z } from 'zod';
+import { readCluster } from '#node/admin/features/system/cluster/cluster-procedures.ts';
+import { pageInput } from '#node/admin/server/api/page-input.ts';
+import { forwardTo, mutationProcedure, queryProcedure, reason, router } from '#node/admin/server/api/trpc.ts';
+
+const id = z.string().min(1).max(100);
+
+const changeDivergence = mutationProcedure({
+  access: 'cluster',
+  scope: 'gateway',
+  discloses: 'nothing',
+  dangerous: true,
+});
+
+export const divergencesRouter = router({
+  list: readCluster.query(({ ctx }) => ctx.services.divergences.list()),
+  /** They are as confidential as the audit log. */
+  events: queryProcedure({ access: 'log', scope: 'gateway', discloses: 'nothing', supportsPastView: false })
+    .input(z.strictObject({ id, ...pageInput('atMs', 'actor', 'kind') }))
+    .query(({ ctx, input }) => ctx.services.divergences.events(input)),
+  merge: changeDivergence
+    .input(z.strictObject({ id, reason }))
+    .mutation(forwardTo((services) => services.divergences.merge)),
+  dismiss: changeDivergence
+    .input(z.strictObject({ id, force: z.boolean().default(false), reason }))
+    .mutation(forwardTo((services) => services.divergences.dismiss)),
+});

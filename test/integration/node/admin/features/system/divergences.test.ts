@@ -1,0 +1,353 @@
+/**
+ * The merge of diverged events, with two real logs and `keys` processes that began as copies of each other.
+ * test/cluster/diverged-keys.test.ts has the story with real gateways.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { cpSync, existsSync, readFileSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { createMessage, decrypt, decryptKey, encrypt, readKey, readMessage, readPrivateKey } from 'openpgp';
+import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
+import { currentPassword, pdfPairStream, replyPasswords } from '#domain/partners/pdf/pdf-pair.ts';
+import { pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
+import { currentAccount } from '#domain/partners/webmail/address-accounts.ts';
+import { webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
+import { revokedEntries } from '#domain/pki/certificates/certificate-authority.ts';
+import { domainKeysAddress } from '#domain/users/domain-keys.ts';
+import { createOperatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-openpgp.ts';
+import { divergencesService } from '#node/admin/features/system/divergences/divergences-service.ts';
+import { createDivergenceCleaner } from '#node/admin/features/system/divergences/local-divergences.ts';
+import { executeErasure } from '#node/admin/features/users/erasure/erase.ts';
+import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
+import {
+  listDivergedLogs,
+  preserveDivergence,
+} from '#node/cluster/membership/generation/preserve-divergence.ts';
+import { openLocalLog } from '#node/cluster/membership/member/member-log.ts';
+import { ensurePassword, readPair } from '#node/partners/pdf-passwords/pair-passwords.ts';
+import { openAccount } from '#node/partners/webmail-accounts/new-password.ts';
+import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { provisionOpenPgpKey, renewOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
+import { findIssuingCa, readCa, readIssuingCas } from '#node/pki/ca/own-ca.ts';
+import { listDecryptionCertificates, listDecryptionOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
+import { createPdfKeysClient } from '#node/pki/keys/client.ts';
+import { toNewEvent } from '#node/storage/ledger/execute.ts';
+import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
+
+const SENDER = 'alice@example.org';
+const POLICY = pdfPolicySetting.initialState;
+const FORMER = 'before-join-2027-01-01T00-00-00-000Z';
+const user = (name: string): string => `${name}@example.org`;
+const client = (name: string): string => `${name}@clients.example`;
+
+type Side = ReturnType<typeof toSide>;
+let old: Side;
+let current: Side;
+let service: ReturnType<typeof divergencesService>;
+let id: string;
+let from: bigint;
+/** What the old side made, by name. */
+const made: Record<string, string> = {};
+
+function toSide(stage: RealParts) {
+  const deps = {
+    ...stage.parts,
+    queryGateways: async () => [],
+    eraseLocally: async () => {},
+    cluster: { view: async () => ({ mode: 'single' }) },
+    gateways: { queryAll: async () => [] },
+  } as unknown as Parameters<typeof divergencesService>[0];
+  const { ledger, models, ca } = stage.parts;
+  const pdfKeys = createPdfKeysClient(deps.layout);
+  const by = () => stage.by('cli');
+  const person = (address: string) => ({ address, name: '', language: 'en' }) as const;
+  return {
+    stage,
+    deps,
+    models,
+    pdfKeys,
+    by,
+    /** Returns the fingerprint of the encryption certificate. */
+    async smime(address: string): Promise<string> {
+      await ca.enrol(person(address), by());
+      await awaitReadModels(deps);
+      return models.users.findEnrolled(address)!.smime!.encryption.certificate;
+    },
+    async openPgp(address: string): Promise<string> {
+      await provisionOpenPgpKey(deps, person(address), by());
+      await awaitReadModels(deps);
+      return models.users.findEnrolled(address)!.openPgp!.fingerprint;
+    },
+    async pdf(recipient: string): Promise<string> {
+      const { stream, password } = await ensurePassword(
+        deps,
+        POLICY,
+        { sender: SENDER, recipient },
+        's',
+        by(),
+      );
+      return pdfKeys.pdfPassword({ stream, version: password.version });
+    },
+    async webmail(address: string): Promise<string> {
+      const message = { spoolId: 's', sender: SENDER, invitedUntil: null };
+      await openAccount(deps, { address, suffix: '' }, { ...POLICY, isShort: true }, message, by());
+      return pdfKeys.webmailPassword({ stream: webmailAccountStream(address), version: 1 });
+    },
+    erase: (address: string) => executeErasure(deps, address, [], by()),
+    logText: async () =>
+      (await ledger.read(1n, 10_000))
+        .map(({ stream, payload }) => `${stream} ${Buffer.from(payload)}`)
+        .join('\n'),
+    stop: () => Promise.resolve(pdfKeys.close()).then(stage.stop),
+  };
+}
+
+/** Leaves the old log and its record as release 0.3.0 did after a rejoin. */
+async function rejoin(): Promise<void> {
+  const { layout, ledger, nowMs } = current.deps;
+  for (const name of ['ledger', 'keys'] as const)
+    cpSync(old.deps.layout[name], join(layout.root, FORMER, name), { recursive: true });
+  const { node } = await old.deps.ledger.identity();
+  const events = Number((await old.deps.ledger.head()).position - from) + 1;
+  const found = {
+    type: 'DivergenceFound',
+    node,
+    generation: 1,
+    from: String(from),
+    events,
+    at: nowMs(),
+  } as const;
+  const meta = current.stage.by('cli', `kept in /moved/since/${FORMER}/ledger`);
+  await ledger.append([toNewEvent(clusterDecider, CLUSTER_STREAM, found, meta, 0)], 'any');
+  const log = {
+    async *read(position: bigint) {
+      yield* await ledger.read(position, 1);
+    },
+  };
+  const openOld = (folder: string) => openLocalLog(folder, loadIdentity(layout.ledger, ''));
+  const [diverged] = await listDivergedLogs(ledger, layout);
+  await preserveDivergence({ ledger, log, openOld, nowMs }, layout, diverged!);
+  id = diverged!.id;
+  await awaitReadModels(current.deps);
+}
+
+const preserved = (): string => readFileSync(join(current.deps.layout.diverged, `${id}.json`), 'utf8');
+const merge = () => service.merge({ id }, current.by());
+const countOf = (counts: readonly { kind: string; count: number }[], kind: string): number =>
+  counts.find((entry) => entry.kind === kind)?.count ?? 0;
+
+async function assertDecryptsOpenPgp(address: string, keyId: string): Promise<void> {
+  const publicKey = Buffer.from(old.models.ownKeys.get(keyId)!.facts.publicKey, 'base64url');
+  const encrypted = await encrypt({
+    message: await createMessage({ text: 'hello' }),
+    encryptionKeys: await readKey({ binaryKey: publicKey }),
+    format: 'binary',
+  });
+  assert.ok(listDecryptionOpenPgpKeys(current.models, address).some((key) => key.keyId === keyId));
+  const exported = await current.deps.keys.exportOpenPgp({ keyId, publicKey, passphrase: 'passphrase' });
+  const privateKey = await decryptKey({
+    privateKey: await readPrivateKey({ binaryKey: exported }),
+    passphrase: 'passphrase',
+  });
+  const { data } = await decrypt({
+    message: await readMessage({ binaryMessage: encrypted }),
+    decryptionKeys: privateKey,
+  });
+  assert.equal(data, 'hello');
+}
+
+before(async () => {
+  old = toSide(await realParts());
+  await old.stage.addOperator('root', 'administrator');
+  await old.stage.addOperator('leaver', 'auditor');
+  for (const name of ['revoked-there', 'revoked-here']) made[name] = await old.smime(user(name));
+  for (const name of ['renewed', 'compromised']) made[name] = await old.openPgp(user(name));
+  await old.pdf(client('erased-there'));
+  current = toSide(await realParts(null, old.deps.layout));
+  service = divergencesService(current.deps);
+  from = (await old.deps.ledger.head()).position + 1n;
+
+  // The old side also replaces the cluster key, as after removing the standby.
+  const { keys, ledger } = old.deps;
+  const holders = [{ node: (await ledger.identity()).node, nodeKey: await keys.nodeKey({}) }];
+  await keys.rotateClusterKey({ replacement: 'after-1', keyVersion: 1, holders });
+  await old.deps.ca.revoke(made['revoked-there']!, 'keyCompromise', old.by());
+  made.replacement = await old.smime(user('revoked-there'));
+  await revokeOpenPgp(old.deps, made.compromised!, 'keyCompromise', old.by());
+  await renewOpenPgpKey(old.deps, [old.models.users.findEnrolled(user('renewed'))!.openPgp!.keyId], old.by());
+  await old.deps.ca.revoke(made['revoked-here']!, 'superseded', old.by());
+  made.successor = await old.smime(user('revoked-here'));
+  for (const name of ['both', 'erased-here']) made[name] = await old.smime(user(name));
+  await old.stage.parts.ca.createIssuingCa('people', old.by());
+  made.domain = await old.smime(domainKeysAddress('example.org'));
+  made.openPgp = await old.openPgp(user('new'));
+  for (const name of ['only-there', 'both', 'erased-later'])
+    made[`pdf ${name}`] = await old.pdf(client(name));
+  for (const name of ['only-there', 'both']) made[`webmail ${name}`] = await old.webmail(client(name));
+  await old.pdf(client('unknown-here'));
+  for (const name of ['erased-there', 'unknown-here']) await old.erase(client(name));
+  await old.stage.addOperator('intruder', 'administrator');
+  await createOperatorsService(old.deps).setEnabled({ id: 'leaver', enabled: false }, old.by());
+
+  made.currentBoth = await current.smime(user('both'));
+  await current.deps.ca.revoke(made['revoked-here']!, 'keyCompromise', current.by());
+  await current.openPgp(user('erased-here'));
+  await current.erase(user('erased-here'));
+  made.currentPdf = await current.pdf(client('both'));
+  await current.webmail(client('both'));
+  await rejoin();
+});
+after(async () => {
+  await old?.stop();
+  await current?.stop();
+});
+
+describe('diverged events', () => {
+  it('replace the old log, and are listed without the addresses that either side erased', async () => {
+    assert.equal(existsSync(join(current.deps.layout.root, FORMER, 'ledger', 'log')), false);
+    const { rows, total } = await service.events({ id, search: '', page: 0, pageRows: 1000 });
+    assert.equal(total, (await service.list())[0]!.events);
+    assert.equal(rows.find(({ kind }) => kind === 'OperatorAdded')?.state, 'not-merged');
+    assert.equal(
+      rows.find(({ kind, name }) => kind === 'KeyGenerated' && name === user('new'))?.state,
+      'pending',
+    );
+    assert.doesNotMatch(preserved(), /erased-here|erased-there|unknown-here/);
+    const certificate = old.models.certificates.get(made['erased-here']!)!.facts.der;
+    assert.ok(!preserved().includes(certificate));
+  });
+
+  it('lose an address that is erased later', async () => {
+    assert.match(preserved(), /erased-later/);
+    await current.erase(client('erased-later'));
+    createDivergenceCleaner(current.deps)();
+    assert.doesNotMatch(preserved(), /erased-later/);
+  });
+
+  it('cannot be dismissed by accident before the merge', async () => {
+    await assert.rejects(service.dismiss({ id, force: false }, current.by()), /could never be decrypted/);
+  });
+});
+
+describe('the merge', () => {
+  it('reports the secrets that it cannot open, and takes them when it is repeated', async () => {
+    const keys = join(current.deps.layout.root, FORMER, 'keys');
+    renameSync(keys, `${keys}.away`);
+    const failed = await merge();
+    assert.ok(countOf(failed.pending, 'private-key') > 0 && failed.problems.length > 0);
+    assert.deepEqual([countOf(failed.merged, 'private-key'), countOf(failed.merged, 'erasure')], [0, 2]);
+    renameSync(`${keys}.away`, keys);
+    const { pending, conflicts, problems } = await merge();
+    assert.deepEqual(
+      { pending, conflicts, problems },
+      { pending: [], conflicts: [{ kind: 'webmail-account', count: 1 }], problems: [] },
+    );
+    const head = (await current.deps.ledger.head()).position;
+    assert.deepEqual((await merge()).merged, []);
+    assert.deepEqual(
+      (await current.deps.ledger.read(head + 1n, 100)).map(({ kind }) => kind),
+      ['DivergenceMerged'],
+    );
+  });
+
+  it('lets S/MIME keys decrypt, and never sign', async () => {
+    const { models, keys, nowMs } = current.deps;
+    const certificates = listDecryptionCertificates(models, user('both'));
+    for (const name of ['both', 'currentBoth', 'domain']) {
+      const { keyId } = models.certificates.get(made[name]!)!.facts;
+      assert.ok(
+        certificates.some((certificate) => certificate.keyId === keyId),
+        name,
+      );
+      await keys.exportPkcs12({
+        keys: [{ keyId, certificates: [], friendlyName: '' }],
+        caCertificates: [],
+        password: 'p',
+      });
+    }
+    assert.equal(
+      selectCurrentSmimeKeys(models, user('both'), nowMs(), 0)?.encryption.certificate,
+      made.currentBoth,
+    );
+    assert.equal(selectCurrentSmimeKeys(models, domainKeysAddress('example.org'), nowMs(), 0), null);
+  });
+
+  it('lets OpenPGP keys decrypt, also with a renewed subkey, and keeps them revocable', async () => {
+    const renewedHere = current.models.users.findEnrolled(user('renewed'))!.openPgp!.keyId;
+    for (const address of [user('new'), user('renewed')])
+      await assertDecryptsOpenPgp(address, old.models.users.findEnrolled(address)!.openPgp!.keyId);
+    assert.equal(current.models.users.findEnrolled(user('new')), null);
+    assert.equal(current.models.ownKeys.findByFingerprint(made.renewed!)?.facts.keyId, renewedHere);
+    await revokeOpenPgp(current.deps, made.openPgp!, 'unspecified', current.by());
+    assert.equal(current.models.ownKeys.findByFingerprint(made.openPgp!)?.status, 'revoked');
+  });
+
+  it('keeps certificates revocable, also those of a CA that only the old side had', async () => {
+    const { authorityId, facts } = current.models.certificates.get(made.domain!)!;
+    await current.deps.ca.revoke(made.domain!, 'unspecified', current.by());
+    const { state } = (await readCa(current.deps, authorityId))!;
+    assert.ok(revokedEntries(state.revoked).some(({ serial }) => serial === facts.serial));
+    assert.equal(state.crlIsDue, false);
+    assert.ok((await readIssuingCas(current.deps)).state.known.includes(authorityId));
+    assert.notEqual((await findIssuingCa(current.deps, 'people'))?.facts.authorityId, authorityId);
+  });
+
+  it('applies the revocations of both sides', () => {
+    const { certificates, ownKeys, operators } = current.models;
+    const states = ['revoked-there', 'replacement', 'successor'].map(
+      (name) => certificates.get(made[name]!)?.status,
+    );
+    assert.deepEqual(states, ['revoked', 'known', 'revoked']);
+    assert.equal(ownKeys.findByFingerprint(made.compromised!)?.status, 'revoked');
+    assert.equal(operators.get('leaver')?.status, 'disabled');
+    assert.equal(operators.get('intruder'), null);
+  });
+
+  it('applies the erasures of both sides', async () => {
+    assert.doesNotMatch(await current.logText(), /erased-here|erased-there|erased-later|unknown-here/);
+    assert.doesNotMatch((await current.deps.ledger.vault.names('')).join(), /erased-/);
+    for (const name of ['erased-there', 'unknown-here'])
+      assert.equal(current.models.erasures.findLatest(client(name))?.inProgress, null);
+    assert.equal(current.models.certificates.get(made['erased-here']!)?.status, 'revoked');
+  });
+
+  it('lets PDF passwords open their own PDFs only', async () => {
+    const texts = async (recipient: string, passwords: readonly { version: number }[]) =>
+      Promise.all(
+        passwords.map(({ version }) =>
+          current.pdfKeys.pdfPassword({ stream: pdfPairStream(SENDER, recipient), version }),
+        ),
+      );
+    const alone = await readPair(current.deps.ledger, { sender: SENDER, recipient: client('only-there') });
+    assert.deepEqual(await texts(client('only-there'), replyPasswords(alone, alone.passwords[0]!.since)), [
+      made['pdf only-there'],
+    ]);
+    assert.equal(currentPassword(alone, current.deps.nowMs()), null);
+    const both = await readPair(current.deps.ledger, { sender: SENDER, recipient: client('both') });
+    assert.deepEqual(await texts(client('both'), both.passwords), [made['pdf both'], made.currentPdf]);
+    assert.equal(await current.pdf(client('both')), made.currentPdf);
+  });
+
+  it('keeps a webmail account readable, and sends it nothing new', async () => {
+    const address = client('only-there');
+    const password = await current.pdfKeys.webmailPassword({
+      stream: webmailAccountStream(address),
+      version: 1,
+    });
+    assert.equal(password, made['webmail only-there']);
+    const accounts = current.models.webmail.listAccounts(address);
+    assert.deepEqual([accounts[0]?.status, currentAccount(accounts).status], ['open', 'absent']);
+  });
+});
+
+it('deletes the events once an operator has confirmed the loss of a conflicting account', async () => {
+  await assert.rejects(service.dismiss({ id, force: false }, current.by()), /lost for good/);
+  await service.dismiss({ id, force: true }, current.by());
+  createDivergenceCleaner(current.deps)();
+  assert.throws(preserved, { code: 'ENOENT' });
+  assert.deepEqual(await service.list(), []);
+});

@@ -1,0 +1,47 @@
+/** What the commands for diverged events say, and their exit codes. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { runWith } from '#test/support/node/admin/cli/run-with.ts';
+
+const keys = [{ kind: 'private-key', count: 2 }];
+const row = {
+  id: 'gw-1-gen1',
+  events: 11,
+  from: '40',
+  gateway: 'gw-1',
+  contents: { pending: keys, conflicts: [] },
+};
+
+function run(responses: Record<string, unknown>, ...words: string[]): ReturnType<typeof runWith> {
+  const all: Record<string, unknown> = { 'divergences.list': [row], ...responses };
+  return runWith((procedure) => all[procedure], 'cluster', ...words);
+}
+
+it('says what a merge would take', async () => {
+  for (const words of [['diverged'], ['merge-diverged', '--dry-run']])
+    assert.match((await run({}, ...words)).text, /11 events .* kept on gw-1\n +to merge: 2 private keys/);
+});
+
+it('lists the events with their state', async () => {
+  const event = { position: '40', atMs: 0, kind: 'KeyGenerated', stream: 'key/1', name: 'dora@example.org' };
+  const rows = [{ ...event, actor: 'system', reason: '', redactedBy: null, state: 'pending' }];
+  const { text } = await run({ 'divergences.events': { rows, total: 1 } }, 'diverged-events');
+  assert.match(text, /KeyGenerated .* dora@example.org +to merge/);
+});
+
+it('fails if something could not be merged', async () => {
+  const result = { merged: [], pending: keys, conflicts: [], problems: ['event 40: the HSM is unavailable'] };
+  const { isOk, text } = await run({ 'divergences.merge': result }, 'merge-diverged', '--reason', 'back');
+  assert.equal(isOk, false);
+  assert.match(text, /not merged: 2 private keys\n +event 40/);
+});
+
+it('warns before a dismissal unless everything is known to be merged', async () => {
+  const warns = async (contents: unknown): Promise<boolean> =>
+    /lost for good/.test(
+      (await run({ 'divergences.list': [{ ...row, contents }] }, 'dismiss-diverged', '--dry-run')).text,
+    );
+  assert.equal(await warns(row.contents), true);
+  assert.equal(await warns(null), true);
+  assert.equal(await warns({ pending: [], conflicts: [] }), false);
+});
