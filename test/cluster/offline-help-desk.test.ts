@@ -1,9 +1,10 @@
 /**
  * The help desk works on the standby of a real pair while the voter is down, also on the voter's messages. When the voter
- * returns, it delivers none of them, and the audit log has every action.
+ * returns, it delivers none of them, and the audit log has every action. Behind a cut line, the voter goes on delivering.
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
@@ -15,6 +16,7 @@ import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { findOwners, untilTwoCopies } from '#test/support/cluster/two-copies.ts';
 import { acceptMessage } from '#test/support/cluster/waiting-messages.ts';
+import { Wires } from '#test/support/cluster/wires.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import { alice, pdfStage } from '#test/support/gateway/pdf-stage.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
@@ -29,12 +31,13 @@ let cluster: ScratchCluster;
 let voter: Gateway;
 let standby: Gateway;
 let hop: NextHop;
-let isDeferring = true;
+let deferred: RegExp | null = /^RCPT.*later/;
+const wires = new Wires();
 const ids = new Map<string, string>();
 
 before(async () => {
   hop = await nextHop({
-    on: (line) => (isDeferring && /^RCPT.*later/.test(line) ? '451 4.2.0 not now' : undefined),
+    on: (line) => (deferred?.test(line) ? '451 4.2.0 not now' : undefined),
   });
   const routes = [OURS, 'example.org', 'clients.example', 'partner.example'].map((domain) => ({
     domain,
@@ -43,6 +46,7 @@ before(async () => {
     tls: 'none',
   }));
   cluster = await ScratchCluster.start({
+    wires,
     settings: {
       send: { routes, retryAfterMs: [2000] },
       cluster: { takeoverAfterMs: '8s', offlineLimitMs: 3_600_000 },
@@ -68,6 +72,7 @@ before(async () => {
 });
 after(async () => {
   await cluster?.remove();
+  wires.close();
   await hop.close();
 });
 
@@ -121,7 +126,7 @@ describe('the help desk while the voter is down', () => {
   });
 
   it('finds every action in the audit log when the voter is back, which repeats none', async () => {
-    isDeferring = false;
+    deferred = null;
     await voter.start();
     await eventually(() => !existsSync(standby.layout.offlineJournal));
     await eventually(() => [...ids.values()].every((id) => findOwners([voter, standby], id).length === 0));
@@ -141,5 +146,26 @@ describe('the help desk while the voter is down', () => {
       [`held@${OURS}`, `later@${OURS}`, 'bounced@partner.example', alice].map(countFor),
       [1, 0, 1, 2],
     );
+  });
+});
+
+describe('the help desk behind a cut line', () => {
+  it('has its deletions carried out on the other side, which reports a message that it has delivered', async () => {
+    for (const gateway of [voter, standby]) await cluster.whole(gateway);
+    deferred = /^RCPT.*(?:waiting|gone)/;
+    const waiting = await acceptMessage(standby, 'waiting', [`waiting@${OURS}`]);
+    const gone = await acceptMessage(standby, 'gone', [`gone@${OURS}`]);
+    await untilTwoCopies([voter, standby], [waiting, gone], WITHIN_MS, () => cluster.output());
+    wires.isolate(standby.folder);
+    await eventually(async () => (await queued(voter)).length === 2);
+    for (const { queueId } of await queued(standby)) await succeeds(onStandby('queue', 'delete', queueId));
+    deferred = /^RCPT.*waiting/;
+    await eventually(() => countFor(`gone@${OURS}`) === 1);
+
+    wires.heal();
+    await eventually(() => findOwners([voter, standby], waiting).length === 0);
+    const alert = /delivered 1 message that was deleted or bounced offline on gw-2/;
+    await eventually(async () => alert.test(JSON.stringify(await voter.admin.query('status.overview'))));
+    assert.equal(countFor(`waiting@${OURS}`), 0);
   });
 });
