@@ -130,7 +130,7 @@ import { externalUsersService } from '#node/admin/features/users/users/external-
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import type { AlertSources } from '#node/admin/server/api/alert-source.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
-import type { HelpDeskDeps } from '#node/admin/server/api/offline-actions.ts';
+import type { OfflineActionDeps } from '#node/admin/server/api/offline-actions.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
@@ -156,7 +156,7 @@ declare module './api/context.ts' {
 type FeatureServices = ReturnType<typeof createFeatureServices>['services'];
 
 /** One set of read models, one clock, and the clients that the process keeps open. */
-export interface ServerDeps extends HelpDeskDeps {
+export interface ServerDeps extends OfflineActionDeps {
   readonly addressMonitor: AddressMonitor;
   readonly alertMonitor: AlertMonitor;
   readonly archive: ArchiveClient;

@@ -88,7 +88,7 @@ import { refreshPartnerKeysJob } from './key-learning/refresh-partner-keys.ts';
 import { letterheadsJob } from './notices/publish-letterheads.ts';
 import { signReportsJob } from './notices/sign-reports.ts';
 import { createSystemMailSigner, createSystemMailWriter } from './notices/system-mail.ts';
-import { createHelpDeskCalls } from './offline/help-desk-calls.ts';
+import { createOfflineActionCalls } from './offline/action-calls.ts';
 import { followLog } from './offline/start-offline.ts';
 import { watchGateways } from './offline/watch-gateways.ts';
 import type { Fact } from './outbox/outbox.ts';
@@ -147,7 +147,7 @@ export const start: StartProcess = async (context) => {
     layout,
     pool,
     createPreviewGate(ledger, deps.nowMs),
-    { ...commands, ...pipeline.archive.calls, ...createHelpDeskCalls(ledger) },
+    { ...commands, ...pipeline.archive.calls, ...createOfflineActionCalls(ledger) },
     log,
   );
   const portal = settings.portal ? await startPortalBackend(deps) : null;

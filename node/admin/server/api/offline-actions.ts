@@ -1,6 +1,6 @@
 /** What operators can and cannot do without a majority (docs/development/adr/0026-offline-operation.md). */
 import type { Decider } from '#domain/kernel/decider.ts';
-import type { HelpDeskCalls } from '#node/mail/protect/offline/help-desk-calls.ts';
+import type { OfflineActionCalls } from '#node/mail/protect/offline/action-calls.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type Actor, AdminRefusal } from './admin-request.ts';
 import type { PlainTextCode } from './refusal-text.ts';
@@ -12,8 +12,8 @@ import {
   type WithOptionalTime,
 } from './service-deps.ts';
 
-export interface HelpDeskDeps extends ServiceDeps {
-  readonly protect: HelpDeskCalls;
+export interface OfflineActionDeps extends ServiceDeps {
+  readonly protect: OfflineActionCalls;
 }
 
 interface StatusDeps {
@@ -35,7 +35,7 @@ export async function requireMajority(
   if (await lacksMajority(deps)) throw new AdminRefusal('not-writable', text);
 }
 
-/** Where a help desk action would be recorded now. Rejects if it cannot be. */
+/** Where an action that has a merge rule would be recorded now. Rejects if it cannot be. */
 export async function requireRecording({ ledger, nowMs }: ServiceDeps): Promise<'log' | 'journal'> {
   const { writable, writeBlocker, reason } = await ledger.status().catch(throwRefusal);
   if (writable) return 'log';
@@ -49,13 +49,8 @@ export async function requireRecording({ ledger, nowMs }: ServiceDeps): Promise<
 }
 
 /** Like `perform`, but during offline operation the event goes into the offline journal. It is on disk in both cases. */
-export async function performHelpDeskAction<
-  C,
-  E extends { readonly type: string },
-  S,
-  R extends DeciderRefusal,
->(
-  deps: HelpDeskDeps,
+export async function performOrJournal<C, E extends { readonly type: string }, S, R extends DeciderRefusal>(
+  deps: OfflineActionDeps,
   decider: Decider<C, E, S, R>,
   stream: string,
   command: WithOptionalTime<C>,
@@ -65,8 +60,8 @@ export async function performHelpDeskAction<
   await perform({ ...deps, ledger }, decider, stream, command, actor);
 }
 
-const toForkedLedger = ({ ledger, protect }: HelpDeskDeps): LedgerPort => ({
+const toForkedLedger = ({ ledger, protect }: OfflineActionDeps): LedgerPort => ({
   ...ledger,
   readStream: (stream) => protect.readForkedStream({ stream }),
-  append: (batch, expected) => protect.appendHelpDeskAction({ batch, expected }),
+  append: (batch, expected) => protect.appendOperatorAction({ batch, expected }),
 });

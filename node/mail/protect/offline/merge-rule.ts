@@ -32,7 +32,7 @@ export interface MergeRule {
   merge(change: Change, log: MergeLog): Promise<readonly NewEvent[]>;
   /** Runs after the append, and again whenever the merge is repeated. */
   finish?(change: Change, log: MergeLog): Promise<void>;
-  /** What operators must be told about the change. Runs once the whole journal has been merged. */
+  /** What to report to operators about the change. Runs once the whole journal has been merged. */
   findConflict?(change: Change, log: MergeLog): Promise<OfflineConflict | null>;
 }
 

@@ -8,9 +8,9 @@ import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { createForkingLedger } from './forking-ledger.ts';
+import { actionMergeRule } from './merge-actions.ts';
 import { codeMergeRule } from './merge-codes.ts';
 import { domainKeyMergeRule } from './merge-domain-keys.ts';
-import { helpDeskMergeRule } from './merge-help-desk.ts';
 import { keyMergeRule } from './merge-keys.ts';
 import { partnerKeyMergeRule } from './merge-partner-keys.ts';
 import { pdfMergeRule } from './merge-pdf.ts';
@@ -34,7 +34,7 @@ export async function followLog(
     partnerKeyMergeRule,
     domainKeyMergeRule,
     codeMergeRule,
-    helpDeskMergeRule,
+    actionMergeRule,
     webmailMergeRule(ports),
     pdfMergeRule({ ledger, closeMailbox: (pair, password) => closePdfMailbox(ports, pair, password) }),
   ];

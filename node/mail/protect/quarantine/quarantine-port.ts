@@ -4,11 +4,11 @@ import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts'
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { Methods } from '#node/platform/ipc/port.ts';
 import type { ArchiveClient } from '../archive/archive-calls.ts';
-import type { HelpDeskCalls } from '../offline/help-desk-calls.ts';
+import type { OfflineActionCalls } from '../offline/action-calls.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';
 import type { PreviewRequest } from './preview-gate.ts';
 
-export interface QuarantinePort extends SpoolCalls, ArchiveClient, HelpDeskCalls {
+export interface QuarantinePort extends SpoolCalls, ArchiveClient, OfflineActionCalls {
   outline(request: { holdId: string }): Promise<MessageOutline>;
   preview(request: PreviewRequest): Promise<MessagePreview>;
 }
@@ -25,5 +25,5 @@ export const QUARANTINE_METHODS: Methods<QuarantinePort> = {
   decryptArchived: true,
   getDecrypted: true,
   readForkedStream: true,
-  appendHelpDeskAction: true,
+  appendOperatorAction: true,
 };

@@ -2,7 +2,7 @@
  * Serves the outline (domain/mail/quarantine/message-outline.ts) and the preview of a quarantined message to the admin API. Messages are parsed
  * one at a time in a dedicated worker, because they may have been quarantined for crashing workers. Content leaves this process
  * only through preview-gate.ts. The same socket serves the calls in spool-commands.ts, archive-calls.ts and
- * help-desk-calls.ts.
+ * action-calls.ts.
  *
  * Errors: `unknown` if the message is not quarantined, `unreadable` if its file or structure cannot be read, `not-allowed` if a
  * preview is refused.
@@ -17,7 +17,7 @@ import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { isQuarantineId, quarantineFilePath } from '#node/storage/spool/quarantine-folder.ts';
 import type { ArchiveClient } from '../archive/archive-calls.ts';
-import type { HelpDeskCalls } from '../offline/help-desk-calls.ts';
+import type { OfflineActionCalls } from '../offline/action-calls.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';
 import type { JobResult, WorkerPool } from '../workers/worker-pool.ts';
 import type { PreviewGate } from './preview-gate.ts';
@@ -34,7 +34,7 @@ export function serveQuarantine(
   layout: Layout,
   pool: WorkerPool<OutlineJob, MessageOutline> & WorkerPool<PreviewJob, MessagePreview>,
   authorizePreview: PreviewGate,
-  otherCalls: SpoolCalls & ArchiveClient & HelpDeskCalls,
+  otherCalls: SpoolCalls & ArchiveClient & OfflineActionCalls,
   log: Log,
 ): Promise<IpcServer> {
   const lock = new Lock();

@@ -17,11 +17,7 @@ import type { LocalTraces } from '#node/admin/features/mail/messages/local-trace
 import type { QuarantineActionRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
-import {
-  lacksMajority,
-  performHelpDeskAction,
-  requireRecording,
-} from '#node/admin/server/api/offline-actions.ts';
+import { lacksMajority, performOrJournal, requireRecording } from '#node/admin/server/api/offline-actions.ts';
 import { type PlainTextCode, type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { matchShortId, resolveShortId } from '#node/admin/server/api/short-id.ts';
@@ -191,7 +187,7 @@ export function createLocalQueue(
       type === 'HeldMailReleased' ? { type, pastRule: skippedRule, ...details } : { type, ...details };
     const command = { type: 'RecordAction', action } as const;
     const stream = messageStream(extractSpoolId(id) ?? id);
-    await performHelpDeskAction(spoolPorts, messageActionsDecider, stream, command, actor);
+    await performOrJournal(spoolPorts, messageActionsDecider, stream, command, actor);
   }
 
   /** Harmless actions run even if they cannot be recorded, because mail must keep flowing. The trace still shows them. */
@@ -277,7 +273,7 @@ export function createLocalQueue(
     } as const;
     const stream = domainQueueStream(domain.toLowerCase());
     const record = () =>
-      performHelpDeskAction(
+      performOrJournal(
         spoolPorts,
         messageActionsDecider,
         stream,

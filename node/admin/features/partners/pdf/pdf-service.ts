@@ -30,9 +30,9 @@ import {
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
 import {
-  type HelpDeskDeps,
   lacksMajority,
-  performHelpDeskAction,
+  type OfflineActionDeps,
+  performOrJournal,
 } from '#node/admin/server/api/offline-actions.ts';
 import {
   type AccountModels,
@@ -108,7 +108,7 @@ interface PairsView extends Pick<AccountModels, 'pdf'> {
 
 export type PdfService = ReturnType<typeof pdfService>;
 
-export function pdfService(deps: HelpDeskDeps & OfflineViewDeps) {
+export function pdfService(deps: OfflineActionDeps & OfflineViewDeps) {
   const { pdf } = deps.models;
   const normalisePair = ({ sender, recipient }: PairAddresses): PairAddresses => ({
     sender: isAnySender(sender) ? sender : addressKey(parseAddressInput(sender)),
@@ -167,7 +167,7 @@ export function pdfService(deps: HelpDeskDeps & OfflineViewDeps) {
       );
       const stream = pdfPairStream(sender, recipient);
       const command = { type: 'ShowPdfPassword', password: number } as const;
-      await performHelpDeskAction(deps, pdfPairDecider, stream, command, actor);
+      await performOrJournal(deps, pdfPairDecider, stream, command, actor);
       // `keys` reads the stream in the same way, and so gives the event the same version.
       const events = await deps.ledger.offline.readStream(stream).catch(throwRefusal);
       const shownId = eventId(actor.requestId, 0);
@@ -183,7 +183,7 @@ export function pdfService(deps: HelpDeskDeps & OfflineViewDeps) {
     /** Sends the password to the sender again. */
     async resendNotice(addresses: PairAddresses, actor: Actor) {
       const { sender, recipient } = await requirePair(addresses);
-      await performHelpDeskAction(
+      await performOrJournal(
         deps,
         pdfPairDecider,
         pdfPairStream(sender, recipient),
@@ -194,7 +194,7 @@ export function pdfService(deps: HelpDeskDeps & OfflineViewDeps) {
     async unlock(addresses: PairAddresses, actor: Actor) {
       const { sender, recipient } = await requirePair(addresses);
       const command = { type: 'UnlockPdfAccount' } as const;
-      await performHelpDeskAction(deps, pdfAccessDecider, pdfAccessStream(sender, recipient), command, actor);
+      await performOrJournal(deps, pdfAccessDecider, pdfAccessStream(sender, recipient), command, actor);
     },
     async statistics() {
       const view = await loadView();

@@ -179,7 +179,7 @@ export class FakeCluster {
     const stream = messageStream(spoolId);
     this.#streams.set(stream, [
       ...(this.#streams.get(stream) ?? []),
-      encodeEvent(messageActionsDecider, act) as StoredEvent,
+      { ...encodeEvent(messageActionsDecider, act), node: 'a', reason: '' } as StoredEvent,
     ]);
   }
 

@@ -13,7 +13,7 @@ import { pdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import { webmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
 import { requireCompleteView } from '#node/admin/server/api/offline-view.ts';
 import { loadOperatorActions } from '#node/cluster/shadow/owner/operator-actions.ts';
-import { createHelpDeskCalls } from '#node/mail/protect/offline/help-desk-calls.ts';
+import { createOfflineActionCalls } from '#node/mail/protect/offline/action-calls.ts';
 import { execute, loadState, toNewEvent } from '#node/storage/ledger/execute.ts';
 import {
   buildQuarantineId,
@@ -42,7 +42,7 @@ const pairOf = (recipient: string) => ({ sender: SENDER, recipient });
 function webDeps(side: Side) {
   if (side === 'voter') return pair.voter;
   const { layout, keys, ledger, localLedger } = pair.standby;
-  const protect = createHelpDeskCalls(ledger);
+  const protect = createOfflineActionCalls(ledger);
   const feed = { waitForPosition: async () => {} };
   return { ...pair.voter, layout, keys, ledger: localLedger, models: standbyModels, feed, protect };
 }
@@ -298,7 +298,7 @@ describe('what still waits', () => {
     );
     const voided = { type: 'PdfPasswordVoided', by: 'operator', at: 1 } as const;
     const batch = [toNewEvent(pdfPairDecider, pdfPairStream(SENDER, recipient), voided, by(), 0)];
-    await assert.rejects(deps.protect.appendHelpDeskAction({ batch, expected: 'any' }), {
+    await assert.rejects(deps.protect.appendOperatorAction({ batch, expected: 'any' }), {
       code: 'no-quorum',
     });
     await heal();

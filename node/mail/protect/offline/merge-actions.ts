@@ -1,5 +1,5 @@
 /**
- * Merges the help desk's actions on PDF passwords and on waiting messages. They have already taken effect, so each is
+ * Merges operators' actions on PDF passwords and on waiting messages. They have already taken effect, so each is
  * recorded as it is, with its operator, time and reason. One that contradicts the log is reported as a conflict.
  * A pair is one sender and one recipient, who share a PDF password.
  */
@@ -39,7 +39,7 @@ const APPROVABLE_KINDS: Readonly<Record<string, ConfigurableAction>> = {
   PdfPasswordShown: 'access-external-account',
 };
 
-export const helpDeskMergeRule: MergeRule = {
+export const actionMergeRule: MergeRule = {
   accepts: ([event, ...rest]) => rest.length === 0 && KINDS.includes(event.kind),
 
   async merge([source], log) {

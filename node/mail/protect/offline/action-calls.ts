@@ -1,5 +1,5 @@
 /**
- * Lets `web` record the help desk's actions without a majority. They go through `protect`, because its fork of the log
+ * Lets `web` record operators' actions without a majority. They go through `protect`, because its fork of the log
  * orders the journal, and because an unlock or a request for a notice takes effect there.
  */
 import {
@@ -10,24 +10,26 @@ import {
   type StoredEvent,
 } from '#consensus/event-log.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { helpDeskMergeRule } from './merge-help-desk.ts';
+import { actionMergeRule } from './merge-actions.ts';
 
-export interface HelpDeskCalls {
+export interface OfflineActionCalls {
   /** A stream as `protect` sees it, including the changes that were made offline. */
   readForkedStream(request: { stream: string }): Promise<readonly StoredEvent[]>;
   /** Durable once resolved. Rejects with `no-quorum` for any other change, and if offline operation is off or over. */
-  appendHelpDeskAction(request: {
+  appendOperatorAction(request: {
     batch: readonly NewEvent[];
     expected: ExpectedVersion;
   }): Promise<AppendResult>;
 }
 
 /** `ledger` is the forking ledger. */
-export function createHelpDeskCalls(ledger: Pick<LedgerPort, 'readStream' | 'append'>): HelpDeskCalls {
+export function createOfflineActionCalls(
+  ledger: Pick<LedgerPort, 'readStream' | 'append'>,
+): OfflineActionCalls {
   return {
     readForkedStream: ({ stream }) => ledger.readStream(stream),
-    async appendHelpDeskAction({ batch: [first, ...rest], expected }) {
-      if (!first || !helpDeskMergeRule.accepts([first, ...rest]))
+    async appendOperatorAction({ batch: [first, ...rest], expected }) {
+      if (!first || !actionMergeRule.accepts([first, ...rest]))
         throw new LogError('no-quorum', 'this change needs a majority');
       return ledger.append([first], expected);
     },
