@@ -84,6 +84,7 @@ it('says what an export lacks without a majority, and records an edit of that ti
   await cluster.whole(standby);
   const stoppedAtMs = Date.now();
   await voter.stop();
+  await run(voter, 'cluster', 'stop-etcd');
   await cluster.settled(standby, ({ writable }) => !writable);
   addRouteAndCrashSend(standby, 'offline.example');
   await until(

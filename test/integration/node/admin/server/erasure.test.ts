@@ -387,6 +387,17 @@ describe('an erasure', () => {
     assert.match(await erasure.proof({ address, position: null }), /not changed: shared-settings/);
   });
 
+  it('removes an address from the recorded edits of sealgate.yaml', async () => {
+    const address = 'petra.post@example.org';
+    await usersService(parts).enroll({ address, name: '' }, stage.by('cli'));
+    const entries = [{ name: 'receive.postmaster', before: address, after: '' }];
+    const stream = settingsFileStream(parts.settings.node);
+    await perform(parts, settingsDecider, stream, { type: 'ChangeSettings', entries }, stage.by('host/gw'));
+    assert.ok((await eventsWith(address)).includes('SettingsChanged'));
+    await erase(address);
+    assert.deepEqual(await eventsWith(address), []);
+  });
+
   it('reports a mention that was written into sealgate.yaml by hand, but no host that resembles the name', async () => {
     const address = 'hanna@example.org';
     const file = join(parts.settings.data, 'hand-edited.yaml');
