@@ -9,6 +9,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { settingsDecider, settingsFileStream } from '#domain/admin/setup/settings-record.ts';
 import { sharedSettingsDecider } from '#domain/admin/setup/shared-settings.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { externalRequestDecider, externalRequestStream } from '#domain/pki/certificates/external-request.ts';
