@@ -49,6 +49,6 @@ it('redacts an event on every gateway of a cluster', async (t) => {
   const file = join(cluster.folder, 'export.jsonl');
   await succeeds(cli(second.settingsFile, 'audit', 'export', file));
   const { out } = await succeeds(cli(second.settingsFile, 'audit', 'verify', file));
-  assert.match(out, /except for recorded erasures.*\n.* redacted, most recently/);
+  assert.match(out, /except for recorded erasures[\s\S]* redacted, most recently/);
   assert.deepEqual(await filesContaining(second.layout.ledger, 'quixberg'), []);
 });

@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Head } from '#consensus/event-log.ts';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
+import { divergenceId, divergenceStream } from '#domain/cluster/divergence.ts';
 import type { MissingEvents } from '#node/admin/audit/export-format.ts';
 import { listPendingDisclosures } from '#node/admin/audit/record-disclosure.ts';
 import { countStoredEntries } from '#node/admin/features/access/operators/local-store.ts';
@@ -37,6 +38,9 @@ export async function findMissingEvents(deps: MissingEventsDeps): Promise<Missin
   const absent = lag?.kind === 'no-majority' ? [] : listOtherGateways(view).filter(({ alive }) => !alive);
   const gateways = new GatewaysProjection();
   for (const event of await ledger.readStream(CLUSTER_STREAM)) gateways.apply(event);
+  // Dismissing a divergence removes it from the list.
+  for (const id of gateways.divergences.map(divergenceId))
+    for (const event of await ledger.readStream(divergenceStream(id))) gateways.apply(event);
   return [
     ...(lag ? [lag] : []),
     ...absent.map(({ node }) => ({ kind: 'absent-gateway', node }) as const),

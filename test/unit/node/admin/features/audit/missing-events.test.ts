@@ -1,0 +1,68 @@
+/** What an export says that it lacks, in the states that are costly to reach with real gateways. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
+import { divergenceId, divergenceStream } from '#domain/cluster/divergence.ts';
+import { canonicalJson } from '#domain/kernel/canonical-json.ts';
+import {
+  findMissingEvents,
+  type MissingEventsDeps,
+} from '#node/admin/features/audit/log-export/missing-events.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+
+const event = (stream: string, kind: string, fields: object) => ({
+  stream,
+  kind,
+  schema: 1,
+  payload: canonicalJson({ at: 1, ...fields }),
+});
+
+/** A member whose status says that it is writable. `majorityHead` is null if the majority does not respond. */
+function find({
+  events = [] as ReturnType<typeof event>[],
+  changes = 0,
+  majorityHead = 5n as bigint | null,
+}) {
+  const ledger = {
+    status: async () => ({ mode: 'client', writeBlocker: null }),
+    async head(level?: 'quorum') {
+      if (level && majorityHead === null) throw new Error('no quorum');
+      return { position: level ? majorityHead : 5n };
+    },
+    readStream: async (name: string) => events.filter(({ stream }) => stream === name),
+    offline: { status: async () => ({ changes, upToDateAtMs: 1234 }) },
+  };
+  const cluster = {
+    view: async () => ({ self: 'a', members: [{ node: 'a', role: 'standby', alive: true }] }),
+  };
+  return findMissingEvents({
+    ledger,
+    cluster,
+    layout: dataLayout('/nonexistent'),
+  } as unknown as MissingEventsDeps);
+}
+
+it('finds nothing on a healthy gateway', async () => {
+  assert.deepEqual(await find({}), []);
+});
+
+it('notices a lost majority before the status does, and counts the offline changes', async () => {
+  assert.deepEqual(await find({ majorityHead: null, changes: 3 }), [
+    { kind: 'no-majority', sinceMs: 1234 },
+    { kind: 'offline-changes', count: 3 },
+  ]);
+});
+
+it('counts the events that the gateway has not received', async () => {
+  assert.deepEqual(await find({ majorityHead: 9n }), [{ kind: 'behind', count: 4 }]);
+});
+
+it('names diverged events until they are dismissed', async () => {
+  const divergence = { node: 'b', generation: 1, from: '3', events: 11 };
+  const found = event(CLUSTER_STREAM, 'DivergenceFound', divergence);
+  assert.deepEqual(await find({ events: [found] }), [{ kind: 'diverged-events', node: 'b', count: 11 }]);
+  const dismissed = event(divergenceStream(divergenceId(divergence)), 'DivergenceDismissed', {
+    isForced: false,
+  });
+  assert.deepEqual(await find({ events: [found, dismissed] }), []);
+});
