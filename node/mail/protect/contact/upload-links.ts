@@ -1,4 +1,4 @@
-/** Creates the upload links that a subject command requests, and lets their owner revoke them. Both need a majority. */
+/** Creates the upload links that a subject command requests, and lets their owner revoke them. Revoking needs a majority. */
 
 import { createHmac } from 'node:crypto';
 import { addressKey, getDomain } from '#domain/formats/address/address.ts';
@@ -14,6 +14,7 @@ import { catchUp, getAddressLanguage, type ProtectContext } from '#node/mail/pro
 import { sendNotice } from '#node/mail/protect/notices/send-notice.ts';
 import type { MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
+import { UNKNOWN_ACCOUNT } from '#node/partners/webmail/protocol/gateway-request.ts';
 import {
   deriveUploadId,
   deriveUploadToken,
@@ -99,7 +100,7 @@ export async function manageUploadLink(
     await catchUp(ports);
   }
   const link = models.contact.links.get(id);
-  if (!link) return { kind: 'unknown' };
+  if (!link) return { kind: 'unknown', ...UNKNOWN_ACCOUNT };
   const { issuedTo, expiresAt: expiresAtMs } = link;
   return { kind: uploadLinkState(link, at), domain: getDomain(link.owner), issuedTo, expiresAtMs };
 }

@@ -4,6 +4,7 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { uploadLinkState } from '#domain/partners/contact/upload-link.ts';
 import { findSenderName } from '#node/mail/protect/notices/letterhead.ts';
 import { createMessageQuota } from '#node/partners/limits/usage-log.ts';
+import { UNKNOWN_ACCOUNT } from '#node/partners/webmail/protocol/gateway-request.ts';
 import { deriveUploadId } from '#node/partners/webmail/protocol/visitor-links.ts';
 import type {
   ADMIT_MESSAGE,
@@ -25,7 +26,8 @@ export async function verifyVisitorPass(
   const { contact, users } = models;
   if ('link' in pass) {
     const link = contact.links.get(deriveUploadId(pass.link));
-    if (!link || users.findDomain(link.owner) === null) return { kind: 'closed' };
+    if (!link) return { kind: 'closed', ...UNKNOWN_ACCOUNT };
+    if (users.findDomain(link.owner) === null) return { kind: 'closed' };
     const { issuedTo: from, owner: to, expiresAt: expiresAtMs } = link;
     const isOpen = contact.settings.uploadLinks && uploadLinkState(link, nowMs()) === 'active';
     return isOpen

@@ -2,7 +2,8 @@
 import { pairVisibleTo, pdfPairStream, replyPasswords } from '#domain/partners/pdf/pdf-pair.ts';
 import { repliesInWebmail } from '#domain/partners/pdf/pdf-policy.ts';
 import { openLink, type PdfLink } from '#node/partners/pdf-passwords/link-token.ts';
-import { MAY_REPLY_TO_PDF, REQUEST_PDF_PASSWORD } from '#node/partners/webmail/protocol/pdf-link.ts';
+import { UNKNOWN_ACCOUNT } from '#node/partners/webmail/protocol/gateway-request.ts';
+import { MAY_REPLY_TO_PDF, type ProofRequest, REQUEST_PDF_PASSWORD } from '#node/partners/webmail/protocol/pdf-link.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ProtectContext } from '../context/context.ts';
 import { createForgottenPasswordNotifier, type ForgottenPasswordPorts } from '../pdf/forgotten-password.ts';
@@ -16,17 +17,23 @@ interface Ports extends Pick<ProtectContext, 'models' | 'nowMs'> {
 const openProofLink = async ({ keys, nowMs }: Ports, proof: string): Promise<PdfLink | null> =>
   (await openLink(keys, 'pdf-reply', proof, nowMs()))?.link ?? null;
 
+const knowsPassword = ({ models }: Ports, { sender, recipient, details }: PdfLink): boolean =>
+  models.pdf.getPair(sender, recipient).passwords.some(({ version }) => version === details?.password);
+
 export function pdfMailboxHandlers(ports: Ports & ForgottenPasswordPorts): RequestHandler[] {
   const { pdf } = ports.models;
-  const notifySender = createForgottenPasswordNotifier(ports);
+
+  const defineProofHandler = (request: ProofRequest, run: (link: PdfLink) => boolean | Promise<boolean>) =>
+    defineHandler(request, async ({ proof, acceptsUnknown }) => {
+      const link = await openProofLink(ports, proof);
+      if (link === null) return false;
+      return acceptsUnknown && !knowsPassword(ports, link) ? UNKNOWN_ACCOUNT : run(link);
+    });
+
   return [
-    defineHandler(REQUEST_PDF_PASSWORD, async ({ proof }) => {
-      const link = await openProofLink(ports, proof);
-      return link !== null && notifySender(link);
-    }),
-    defineHandler(MAY_REPLY_TO_PDF, async ({ proof }) => {
-      const link = await openProofLink(ports, proof);
-      if (!link || !repliesInWebmail(pdf.policy)) return false;
+    defineProofHandler(REQUEST_PDF_PASSWORD, createForgottenPasswordNotifier(ports)),
+    defineProofHandler(MAY_REPLY_TO_PDF, (link) => {
+      if (!repliesInWebmail(pdf.policy)) return false;
       const pair = pairVisibleTo(pdf.getPair(link.sender, link.recipient), link.password);
       return replyPasswords(pair, link.sentAtMs).some(({ version }) => version === link.details?.password);
     }),
@@ -42,7 +49,7 @@ export async function resolvePdfMailboxOwner(ports: Ports, mailbox: string, proo
   if (!link?.details) throw new Error('invalid proof of a PDF mailbox');
   const { sender, recipient } = link;
   const version = link.details.password;
-  if (!ports.models.pdf.getPair(sender, recipient).passwords.some((password) => password.version === version))
+  if (!knowsPassword(ports, link))
     throw Object.assign(new Error('unknown PDF password'), { code: 'not-known-here' });
   const name = await ports.keys.pdfMailboxName({ stream: pdfPairStream(sender, recipient), version });
   if (name !== mailbox) throw new Error('the proof is for another mailbox');

@@ -11,6 +11,7 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { codeNotice } from '#domain/partners/notices/code-notice.ts';
 import { CODE_VALID_MINUTES } from '#domain/partners/one-time-code.ts';
 import { maskPhoneNumber } from '#domain/partners/sms/phone-number.ts';
+import { phoneNumberStream } from '#domain/partners/sms/phone-record.ts';
 import { formatCodeSms } from '#domain/partners/webmail/sign-in-notices.ts';
 import {
   accountStream,
@@ -60,7 +61,7 @@ export async function findGrantAccount(
 export const codeHandlers = (ports: CodeHandlerPorts): RequestHandler[] => [
   defineHandler(SEND_CODE, async ({ grant, method, language, item = '' }) => {
     const channel = await resolveCodeChannel(ports, grant, method);
-    if (!channel) return { kind: 'failed', ...unknownAccountFlag(ports, grant.mailbox) } as const;
+    if (!channel) return { kind: 'failed', ...(await unknownChannelFlag(ports, grant, method)) } as const;
     const issued = await issueCode(ports, channel.subject);
     if (issued.kind === 'wait') return issued;
     const traceFields = codeTraceFields(grant, channel.account, item);
@@ -77,7 +78,7 @@ export const codeHandlers = (ports: CodeHandlerPorts): RequestHandler[] => [
 
   defineHandler(VERIFY_CODE, async ({ grant, method, code }): Promise<Verdict> => {
     const channel = await resolveCodeChannel(ports, grant, method);
-    if (!channel) return { kind: 'expired', ...unknownAccountFlag(ports, grant.mailbox) };
+    if (!channel) return { kind: 'expired', ...(await unknownChannelFlag(ports, grant, method)) };
     const kind = await verifyCode(ports, channel.subject, code);
     return kind === 'correct' ? releaseMailboxKey(ports, channel.account, method) : { kind };
   }),
@@ -88,10 +89,20 @@ export const codeHandlers = (ports: CodeHandlerPorts): RequestHandler[] => [
   }),
 ];
 
-/** Flags an unknown account. Only then may the caller try a gateway without a majority, which would
- * still accept a password that has been reset. */
+/**
+ * Flags an unknown account. Only then may the caller try another gateway, because one without a majority would still
+ * accept a password that has been reset.
+ */
 export const unknownAccountFlag = ({ models }: CodeHandlerPorts, mailbox: string): object =>
   mailbox === '' || models.webmail.findAccountByName(mailbox) ? {} : UNKNOWN_ACCOUNT;
+
+/** Also flags an open account that has never had a mobile number: a gateway that works offline may have stored one. */
+async function unknownChannelFlag(ports: CodeHandlerPorts, grant: Grant, method: CodeMethod): Promise<object> {
+  const account = method === 'sms' ? await findGrantAccount(ports, grant) : null;
+  if (!account) return unknownAccountFlag(ports, grant.mailbox);
+  const history = await ports.ledger.readStream(phoneNumberStream(account.address));
+  return history.length === 0 ? UNKNOWN_ACCOUNT : {};
+}
 
 /** Where a code goes. A code for a number that has since been replaced is no longer valid. */
 export async function resolveCodeChannel(ports: CodeHandlerPorts, grant: Grant, method: CodeMethod) {

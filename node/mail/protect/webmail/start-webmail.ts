@@ -4,7 +4,7 @@ import { createSpoolReplicator } from '#node/cluster/shadow/clients/spool-replic
 import { createContactCodes } from '#node/mail/protect/contact/contact-codes.ts';
 import { manageUploadLink, type UploadLinkPorts } from '#node/mail/protect/contact/upload-links.ts';
 import { createMessageAdmission, verifyVisitorPass } from '#node/mail/protect/contact/visitor-passes.ts';
-import type { ProtectContext } from '#node/mail/protect/context/context.ts';
+import { catchUp, type ProtectContext } from '#node/mail/protect/context/context.ts';
 import { createSystemMailWriter, type SystemMailSigner } from '#node/mail/protect/notices/system-mail.ts';
 import { openPartnerSpool } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
 import {
@@ -59,7 +59,7 @@ export async function startWebmail(deps: Deps): Promise<RunningProcess> {
   const stopImport = startSubmissionImport({ ...ports, spool, replicator, handleNotification });
   const stopServing = serveRequests(ports, [
     recallPageHandler(ports),
-    ...codeHandlers(ports),
+    ...codeHandlers(ports).map((handler) => afterCatchingUp(ports, handler)),
     ...addressCodeHandlers(ports),
     ...forgottenPasswordHandlers(ports),
     ...pdfMailboxHandlers(ports),
@@ -69,6 +69,12 @@ export async function startWebmail(deps: Deps): Promise<RunningProcess> {
   for (const resource of [replicator, spool, stopImport, stopServing, publishing]) shutdown.add(resource);
   return shutdown;
 }
+
+/** A password may have been issued a moment ago, on another gateway. */
+const afterCatchingUp = (deps: Deps, { name, run }: RequestHandler): RequestHandler => ({
+  name,
+  run: (params) => catchUp(deps).then(() => run(params)),
+});
 
 /** The gateway's handlers for the requests of the contact page and of upload links. */
 function visitorHandlers(ports: UploadLinkPorts): RequestHandler[] {

@@ -75,9 +75,9 @@ async function respond(site: Site, request: PdfLinkRequest, reply: FastifyReply)
   const fields = request.body as URLSearchParams;
   if (fields.has('ask')) {
     const shared = await getSharedSettings(site);
-    const wasSenderNotified =
-      shared && (await callGateway(site.parent, shared, REQUEST_PDF_PASSWORD, { proof: card.proof }));
-    return wasSenderNotified
+    const params = { proof: card.proof, acceptsUnknown: true };
+    const result = shared && (await callGateway(site.parent, shared, REQUEST_PDF_PASSWORD, params));
+    return result === true
       ? sendPage(
           reply,
           200,

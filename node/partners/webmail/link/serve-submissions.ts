@@ -86,16 +86,17 @@ export function serveSubmissions(
   serveRoute(app, 'poll', async ({ query }, reply) => {
     const { gateway, mark: cursor, requests: requestMode } = pollQuerySchema.parse(query);
     outbox.recordHeartbeat(gateway);
+    if (requestMode !== undefined) requests.recordPoll(gateway);
     const isStandby = requestMode === 'standby';
     const hasRequests = (): boolean =>
-      requestMode !== undefined && requests.hasNew(isStandby) && !reply.raw.destroyed;
+      requestMode !== undefined && requests.hasNew(gateway) && !reply.raw.destroyed;
     if (cursor === currentCursor() && !hasRequests()) {
       await waitForChange(cursor, reply);
       // The gateway may have failed or lost its majority meanwhile, so requests wait for the next poll.
       return buildPollResponse();
     }
     if (isStandby && hasRequests()) await sleep(STANDBY_MS);
-    return { ...buildPollResponse(), ...(hasRequests() && { requests: requests.take(isStandby) }) };
+    return { ...buildPollResponse(), ...(hasRequests() && { requests: requests.take(gateway) }) };
   });
   serveRoute(app, 'respond', async ({ params, body }, reply) => {
     requests.respond(params.id, relayedResponseSchema.parse(body).box);

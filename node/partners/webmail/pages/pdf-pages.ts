@@ -110,3 +110,8 @@ export function noReplyPage(pageContext: PageContext, portalLink: string | undef
 <p><a class="button strong" href="${portalLink}">${t('common.continue')}</a></p>`,
   );
 }
+
+export function replyUnavailablePage(pageContext: PageContext): string {
+  const t = webmailTexts(pageContext.language);
+  return page(pageContext, t('compose.reply'), html`${problemBox(pageContext, { kind: 'unavailable' })}`);
+}

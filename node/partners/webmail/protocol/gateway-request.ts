@@ -31,16 +31,28 @@ export const requestEnvelopeSchema = z.object({
   responseKey: z.string().regex(/^[\w-]{43}$/),
 });
 
-/** The call that the webmail server offers to its front end and to each session. */
-export interface RelayCall {
-  /**
-   * Resolves with the encrypted response, or null if no gateway responds in time. `forStandby` restricts the request to
-   * gateways without a majority.
-   */
-  relay(params: { readonly box: string; readonly forStandby?: boolean }): Promise<string | null>;
+export interface RelayedResponse {
+  /** The encrypted response. */
+  readonly box: string;
+  /** The gateway that has responded. */
+  readonly gateway: string;
+  /** Every connected gateway has now been asked. */
+  readonly isLast: boolean;
 }
 
-/** Added to a result if the gateway does not know the account. One that works offline may have opened it. */
+/** The call that the webmail server offers to its front end and to each session. */
+export interface RelayCall {
+  /** Resolves with null if no gateway responds in time. The request does not go to any of `askedGateways`. */
+  relay(params: {
+    readonly box: string;
+    readonly askedGateways?: readonly string[];
+  }): Promise<RelayedResponse | null>;
+}
+
+/**
+ * Added to a result if the gateway does not know the account, PDF password or link. Another gateway may have created it a
+ * moment ago, or on the other side of a partition.
+ */
 export const UNKNOWN_ACCOUNT = { isAccountUnknown: true } as const;
 
 export const sealJson = (publicKey: string, value: unknown): string =>
@@ -48,7 +60,10 @@ export const sealJson = (publicKey: string, value: unknown): string =>
     'base64url',
   );
 
-/** Returns null if no gateway responded, or it failed. The request may nevertheless have taken effect. */
+/**
+ * Asks one gateway after another while they respond with UNKNOWN_ACCOUNT. Returns null if a gateway did not respond or
+ * failed. The request may nevertheless have taken effect.
+ */
 export async function callGateway<Params, Result>(
   parent: RelayCall,
   { spoolKey }: { readonly spoolKey: string },
@@ -61,12 +76,13 @@ export async function callGateway<Params, Result>(
     params,
     responseKey: publicKey.toString('base64url'),
   });
-  async function send(forStandby: boolean): Promise<Partial<typeof UNKNOWN_ACCOUNT> | null> {
-    const response = await parent.relay({ box, forStandby });
+  const askedGateways: string[] = [];
+  for (;;) {
+    const response = await parent.relay({ box, askedGateways });
     if (response === null) return null;
-    const text = openWithPrivateKey(importBoxPrivateKey(privateKey), Buffer.from(response, 'base64url'));
-    return JSON.parse(text.toString('utf8'));
+    const text = openWithPrivateKey(importBoxPrivateKey(privateKey), Buffer.from(response.box, 'base64url'));
+    const result: Partial<typeof UNKNOWN_ACCOUNT> | null = JSON.parse(text.toString('utf8'));
+    if (!result?.isAccountUnknown || response.isLast) return request.result.nullable().parse(result);
+    askedGateways.push(response.gateway);
   }
-  const first = await send(false);
-  return request.result.nullable().parse(first?.isAccountUnknown ? ((await send(true)) ?? first) : first);
 }

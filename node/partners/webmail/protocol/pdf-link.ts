@@ -27,12 +27,15 @@ export const pdfLinkPayloadSchema = z.object({
 
 export type PdfLinkPayload = z.infer<typeof pdfLinkPayloadSchema>;
 
-type ProofRequest = GatewayRequest<{ proof: string }, boolean>;
+/** Earlier servers understand only a boolean, and do not send `acceptsUnknown`. */
+const params = z.object({ proof: proofSchema, acceptsUnknown: z.boolean().optional() });
+/** UNKNOWN_ACCOUNT if the gateway does not know the PDF's password. */
+const result = z.union([z.boolean(), z.object({ isAccountUnknown: z.literal(true) })]);
 
-const params = z.object({ proof: proofSchema });
+export type ProofRequest = GatewayRequest<z.infer<typeof params>, z.infer<typeof result>>;
 
 /** True once the sender has been notified that the recipient has forgotten the password. */
-export const REQUEST_PDF_PASSWORD: ProofRequest = { name: 'ask-pdf-sender', params, result: z.boolean() };
+export const REQUEST_PDF_PASSWORD: ProofRequest = { name: 'ask-pdf-sender', params, result };
 
 /** Whether the PDF's password still allows replies in webmail. */
-export const MAY_REPLY_TO_PDF: ProofRequest = { name: 'may-reply-to-pdf', params, result: z.boolean() };
+export const MAY_REPLY_TO_PDF: ProofRequest = { name: 'may-reply-to-pdf', params, result };

@@ -3,7 +3,7 @@ import type { FastifyInstance } from 'fastify';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { sendPage } from '#node/partners/page-kit/http.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
-import { noReplyPage } from '#node/partners/webmail/pages/pdf-pages.ts';
+import { noReplyPage, replyUnavailablePage } from '#node/partners/webmail/pages/pdf-pages.ts';
 import { callGateway } from '#node/partners/webmail/protocol/gateway-request.ts';
 import { MAY_REPLY_TO_PDF } from '#node/partners/webmail/protocol/pdf-link.ts';
 import { serveCompose } from './serve-compose.ts';
@@ -33,9 +33,13 @@ export function servePdfReplies(
         (isConfirmed ||
           (await callGateway(session.parent, session.config.shared, MAY_REPLY_TO_PDF, {
             proof: replyAs.proof,
+            acceptsUnknown: true,
           })));
       if (isAllowed === false)
         return sendPage(reply, 403, noReplyPage(session.buildPageContext(request, null), replyUrl));
+      // The gateway that has the password is not connected, and no other could deliver the reply.
+      if (isAllowed !== null && isAllowed !== true)
+        return sendPage(reply, 503, replyUnavailablePage(session.buildPageContext(request, null)));
       isConfirmed = isAllowed === true;
     });
     serveCompose(app, session);

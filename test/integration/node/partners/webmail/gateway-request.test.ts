@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { z } from 'zod';
 import { defineHandler, serveRequests } from '#node/mail/protect/webmail/serve-requests.ts';
-import { callGateway, UNKNOWN_ACCOUNT } from '#node/partners/webmail/protocol/gateway-request.ts';
+import { createRequestRelay } from '#node/partners/webmail/link/request-relay.ts';
+import { callGateway, sealJson, UNKNOWN_ACCOUNT } from '#node/partners/webmail/protocol/gateway-request.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { importBoxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { until } from '#test/support/gateway/until.ts';
@@ -25,7 +26,7 @@ it('relays requests and responses in encrypted form, and reports a failed or unk
   const parent = {
     async relay(params) {
       const response = await server.requests.relay(params);
-      relayed.push(params.box, response ?? assert.fail('no gateway responded'));
+      relayed.push(params.box, response?.box ?? assert.fail('no gateway responded'));
       return response;
     },
   };
@@ -51,7 +52,7 @@ async function serverForGateways(t: TestContext) {
   async function connect(name: string, isStandby: boolean) {
     const gateway = await testCourier(undefined, name, isStandby);
     const stop = serveRequests({ layout: gateway.layout, keys, log: createProcessLog('test') }, [
-      defineHandler(WHO, async (unknownTo) => ({ name, ...(unknownTo === name && UNKNOWN_ACCOUNT) })),
+      defineHandler(WHO, async (unknownTo) => ({ name, ...(unknownTo.includes(name) && UNKNOWN_ACCOUNT) })),
     ]);
     t.after(() => Promise.all([stop(), gateway.remove()]));
     gateway.follow(route);
@@ -84,4 +85,56 @@ it('gives a request to a gateway without a majority only if no other takes it or
   await connect('healthy', false);
   assert.deepEqual([await call(), await call(), await call()], ['healthy', 'healthy', 'healthy']);
   assert.equal(await call('healthy'), 'cut off');
+});
+
+it('asks every gateway until one knows the account, whether or not they have a majority', async (t) => {
+  const { connect, call } = await serverForGateways(t);
+  await connect('voter', false);
+  assert.equal(await call('voter'), 'voter');
+  await connect('second', false);
+  await connect('standby', true);
+  assert.equal(await call('voter standby'), 'second');
+  assert.equal(await call('second standby'), 'voter');
+  assert.equal(await call('voter second'), 'standby');
+  assert.equal(await call('voter second standby'), 'standby');
+});
+
+/** Gateways that poll only when the test says so. */
+function slowGateways(t: TestContext) {
+  t.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  const { privateKey, publicKey } = newBoxKey();
+  const relay = createRequestRelay(() => true, Date.now);
+  for (const gateway of ['voter', 'standby']) relay.recordPoll(gateway);
+  return {
+    relay,
+    call: () => callGateway(relay, { spoolKey: publicKey.toString('base64url') }, WHO, ''),
+    async respond(name: string, flag = {}) {
+      const [{ id, box }] = relay.take(name);
+      const request = openWithPrivateKey(importBoxPrivateKey(privateKey), Buffer.from(box, 'base64url'));
+      relay.respond(id, sealJson(JSON.parse(request.toString()).responseKey, { name, ...flag }));
+      await new Promise(setImmediate);
+    },
+  };
+}
+
+it('waits for a busy gateway after the other one has taken the request and does not know the account', async (t) => {
+  const { relay, call, respond } = slowGateways(t);
+  const result = call();
+  await respond('standby', UNKNOWN_ACCOUNT);
+  assert.deepEqual(relay.take('standby'), []);
+  t.mock.timers.tick(15_000);
+  await respond('voter');
+  assert.deepEqual(await result, { name: 'voter' });
+});
+
+it('reports no response, not a refusal, while a gateway that may know the account is silent', async (t) => {
+  const { relay, call, respond } = slowGateways(t);
+  const whileConnected = call();
+  await respond('voter', UNKNOWN_ACCOUNT);
+  t.mock.timers.tick(60_000);
+  assert.equal(await whileConnected, null);
+  relay.recordPoll('voter');
+  const afterwards = call();
+  await respond('voter', UNKNOWN_ACCOUNT);
+  assert.deepEqual(await afterwards, { name: 'voter' });
 });
