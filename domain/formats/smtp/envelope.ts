@@ -118,6 +118,8 @@ export interface SpoolHeader {
   readonly logHead?: LogHead | undefined;
   /** The message has waited for a PDF password, so its sender is notified when it is released. */
   readonly pdfWaited?: true;
+  /** Its sender has had a delay notification. */
+  readonly delayNotified?: true;
   /** The rule notices that were sent before the message was quarantined, so that none is sent twice. */
   readonly told?: readonly RuleNotice[]; // legacy name
   /** The rules that quarantined the message and that an administrator overrode. Their `hold` action no longer applies. */

@@ -31,7 +31,7 @@ export function uploadLinkState({ revokedAt, expiresAt }: UploadLink, at: Instan
 type UploadLinkCommand = Timed<
   ({ type: 'CreateUploadLink' } & UploadLinkDetails) | { type: 'RevokeUploadLink' | 'EraseUploadLink' }
 >;
-type UploadLinkEvent = Timed<
+export type UploadLinkEvent = Timed<
   ({ type: 'UploadLinkCreated' } & UploadLinkDetails) | { type: 'UploadLinkRevoked' | 'UploadLinkErased' }
 >;
 

@@ -258,6 +258,10 @@ const validUntil = ({ until, expiresAt }: PdfPassword): Instant =>
 const regularPasswords = ({ passwords }: PdfPair): PdfPassword[] =>
   passwords.filter(({ supersededIndex }) => supersededIndex === undefined);
 
+/** Whether the other side of a partition issued a password besides the newest one. */
+export const hasPasswordConflict = (pair: PdfPair): boolean =>
+  pair.passwords.some(({ supersededIndex }) => supersededIndex === regularPasswords(pair).length);
+
 /**
  * The pair without the passwords that were used on the other side of a partition. `password` is that of a message or
  * session; it matters only if it was made offline.

@@ -26,7 +26,7 @@ export type PhoneRecord = Timed<StoredNumber> & {
 };
 
 export type PhoneCommand = Timed<({ type: 'SetPhoneNumber' } & StoredNumber) | { type: 'RemovePhoneNumber' }>;
-type PhoneEvent = Timed<({ type: 'PhoneNumberSet' } & StoredNumber) | { type: 'PhoneNumberRemoved' }>;
+export type PhoneEvent = Timed<({ type: 'PhoneNumberSet' } & StoredNumber) | { type: 'PhoneNumberRemoved' }>;
 
 export const phoneRecordDecider: Decider<
   PhoneCommand,

@@ -38,6 +38,8 @@ type Outcome =
 export type NoticePassword =
   /** The notice contains the password. `isRenewed`: it replaces an earlier one. */
   | { readonly kind: 'disclosed'; readonly text: string; readonly isRenewed: boolean }
+  /** An existing password that may not be the last one that the sender or recipient got. `issuedAtMs` identifies it. */
+  | { readonly kind: 'dated'; readonly issuedAtMs: number }
   /** The recipient already has the password, or gets it another way. `stated`: the sender gave it in the subject. */
   | { readonly kind: 'known' | 'pdf' | 'code' | 'given' | 'messenger' | 'sms' | 'chosen' | 'stated' };
 
@@ -51,6 +53,8 @@ export interface SenderNotice {
   readonly recipients: readonly { readonly address: string; readonly outcome: RecipientOutcome }[];
   /** Why the password given in the subject was rejected. */
   readonly subjectPasswordProblem: PasswordProblem | null;
+  /** Both sides of a partition have issued a PDF password, and the notice discloses the one that applies. */
+  readonly hasPasswordConflict?: boolean;
   /** The outcome for a mobile number in the subject. */
   readonly numberOutcome?: NumberOutcome | null;
   /** The custom text of the sender's mail domain. */
@@ -84,6 +88,7 @@ export function buildSenderNotice(notice: SenderNotice): NoticeContent & { reado
     notice.recipients.map(({ address, outcome }) => recipientText(notice, address, outcome)).join('\n\n'),
     ...contentTexts(notice),
     ...(hasPasswords ? [passwordInstructions(language, pdfPasswords, mailboxPasswords)] : []),
+    ...(notice.hasPasswordConflict ? [t('sender.conflict')] : []),
     ...(pdfPasswords.some(({ isRenewed }) => isRenewed) ? [t('sender.renewed')] : []),
     ...(mailboxPasswords.some(({ isRenewed }) => isRenewed) ? [t('sender.renewedMailbox')] : []),
     ...(notice.numberOutcome ? [numberOutcomeText(language, notice.numberOutcome)] : []),
@@ -178,7 +183,7 @@ function recipientText(
 ): string {
   const t = noticeTexts(language);
   const { files, codes = [] } = outcome;
-  const fileLines = files ? [`${t('sender.files')} ${passwordText(language, files)}`] : [];
+  const fileLines = files ? [`${t('sender.files')} ${passwordText(language, files, timeZone)}`] : [];
   const byCode = codes.map((method) => t(`sender.alsoByCode.${method}`));
   return [address, outcomeText(language, outcome, timeZone), ...fileLines, ...byCode].join('\n    ');
 }
@@ -186,15 +191,17 @@ function recipientText(
 function outcomeText(language: Language, outcome: RecipientOutcome, timeZone?: string): string {
   const t = noticeTexts(language);
   if (outcome.kind === 'pdf' || outcome.kind === 'webmail')
-    return `${t(`sender.${outcome.kind}`)} ${passwordText(language, outcome.password)}`;
+    return `${t(`sender.${outcome.kind}`)} ${passwordText(language, outcome.password, timeZone)}`;
   if (outcome.kind === 'registration')
     return t('sender.registration', { until: formatDay(outcome.until, language, timeZone) });
   const text = t(`sender.outcomes.${outcome.kind}`);
   return 'isSigned' in outcome && outcome.isSigned ? `${text} ${t('sender.signed')}` : text;
 }
 
-function passwordText(language: Language, password: NoticePassword): string {
+function passwordText(language: Language, password: NoticePassword, timeZone = 'UTC'): string {
   const t = noticeTexts(language);
+  if (password.kind === 'dated')
+    return t('sender.passwordIs.dated', { date: formatZonedTime(password.issuedAtMs, language, timeZone) });
   if (password.kind !== 'disclosed') return t(`sender.passwordIs.${password.kind}`);
   const text = t('sender.password', { password: password.text });
   const spoken = groupDigits(password.text);

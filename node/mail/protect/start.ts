@@ -108,6 +108,7 @@ import { ReplyOrder } from './requests/reply-order.ts';
 import { useSmallPools } from './small-pools.ts';
 import { createSmsSender } from './sms/sms.ts';
 import { storeNumber } from './sms/store-number.ts';
+import { createDelayNotices } from './spool/delay-notices.ts';
 import { createDispatcher, isSmallMessage, openInFlight } from './spool/dispatcher.ts';
 import { createMessageFinisher } from './spool/finish-message.ts';
 import { createPipelineStateWriter } from './spool/pipeline-state.ts';
@@ -180,9 +181,9 @@ export const start: StartProcess = async (context) => {
     accountChangesJob({
       ...deps,
       isLeader: () => cluster.isLeader('webmail-accounts'),
-      gateways: shutdown.add(watchGateways(cluster, ledger)),
     }),
     deps.certificateWaits.releaseJob(deps.state.reasons, dispatcher.retry),
+    pipeline.delayNotices.job,
     expiryNoticesJob(deps),
     pruneConversationsJob(deps),
     shutdown.add(signReportsJob(deps)),
@@ -235,6 +236,7 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
     layout,
     systemQueue,
     node,
+    hostname,
     models,
     nowMs,
     log,
@@ -283,6 +285,7 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
     outbox: shutdown.add(openOutbox({ layout, ledger, onSizeChange: state.setOutboxSize, log, isErased })),
     conversations: shutdown.add(openMarkStore(layout.conversations, nowMs)),
     replyOrder,
+    gateways: shutdown.add(watchGateways(cluster, ledger)),
     hasOtherGateways: () => otherGateways.length > 0,
     systemQueue,
     sentMessages: shutdown.add(createSentMessagesClient(layout)),
@@ -434,6 +437,12 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
   let splitCount = 0n;
   const quarantine = (job: SpooledJob, reason: string): Promise<void> =>
     quarantineMessage(job, reason, { layout, keys, journal, finisher, nowMs });
+  const delayNotices = createDelayNotices({
+    ...deps,
+    finisher,
+    afterMs: settings.send.delayNoticeAfterMs,
+    reasons: deps.state.reasons,
+  });
   const dispatcher = createDispatcher<PipelineResult>(
     {
       pool,
@@ -461,6 +470,7 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
           splitCount += 1n;
       },
       isInLocalSpool: ({ path }) => existsSync(path),
+      isDelayNotified: delayNotices.hasNotified,
       onWait(spoolId, reason) {
         deps.state.setWaitReason(spoolId, reason);
         if (reason === null) deps.replyOrder.remove(spoolId);
@@ -471,5 +481,14 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
     inFlight.suspects,
   );
   shutdown.add(dispatcher.idle);
-  return { pool, archive, dispatcher, finisher, quarantine, getSplitCount: () => splitCount, shutdown };
+  return {
+    pool,
+    archive,
+    dispatcher,
+    finisher,
+    delayNotices,
+    quarantine,
+    getSplitCount: () => splitCount,
+    shutdown,
+  };
 }

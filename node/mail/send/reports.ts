@@ -21,6 +21,9 @@ import type { QueueWriter } from '#node/storage/queue/queue-writer.ts';
 /** For a message that an operator bounces before its first delivery attempt. The trace has the English text. */
 export const CANCELLED_TEXTS = translations('cancelled');
 
+/** For a message that `protect` has had to defer. */
+export const UNPROCESSED_TEXTS = translations('unprocessed');
+
 export type ReportKind = 'failed' | 'delayed' | 'relayed';
 
 export interface ReportedRecipient {
@@ -177,7 +180,7 @@ function toDsnRecipient(
   // The next hop's reply could reveal the address that is hidden from the sender.
   const isGeneric = isExternalSender || recipient.knownAs !== undefined;
   const host = nextHop.replace(/\[.*$/, '') || nextHop.replace(/:\d+$/, '');
-  const text = result.text === CANCELLED_TEXTS.en ? CANCELLED_TEXTS : result.text;
+  const text = [CANCELLED_TEXTS, UNPROCESSED_TEXTS].find(({ en }) => en === result.text) ?? result.text;
   return {
     address: recipient.knownAs ?? recipient.address,
     orcpt: recipient.orcpt ?? null,

@@ -12,6 +12,7 @@ import {
   parseReplyResult,
 } from '#node/mail/smtp-client/delivery-result.ts';
 import type { ClockMonitor } from '#node/platform/clock/clock-watch.ts';
+import { DELAY_NOTICE_SERIAL } from '#node/storage/queue/queue-header.ts';
 import { type Cancellation, QUARANTINED, type QueuedState } from '#node/storage/queue/queue-state.ts';
 import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
 import type { FileRecycler } from '#node/storage/spool/spare-files.ts';
@@ -258,7 +259,7 @@ export function createSettlement(ports: SettlementPorts): Settlement {
       attempt.delayNotified ||
       (step.notifyDelay &&
         !attempt.isFiltered &&
-        (await queueReport(attempt, 'delayed', remaining, results, 'd')));
+        (await queueReport(attempt, 'delayed', remaining, results, DELAY_NOTICE_SERIAL)));
     if (attempt.hasResult) traceResults(attempt, 'deferred', remaining, results);
     else attempt.attempts -= 1; // It was only waiting for capacity.
     if (delayNotified && !attempt.delayNotified) {

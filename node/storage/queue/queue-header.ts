@@ -45,6 +45,8 @@ export interface QueueHeader {
   readonly encryptedTo?: readonly string[];
   /** Starts on hold, as it was on the gateway that had it before. */
   readonly onHold?: true;
+  /** Its sender has had a delay notification, before it was queued here. */
+  readonly delayNotified?: true;
   /** Its bounce starts on hold. */
   readonly holdsBounce?: true;
   readonly traceId: string;
@@ -120,6 +122,12 @@ export function buildQueueId(
   const variantSuffix = variant.length > 0 ? `-${recipientsDigest(variant)}` : '';
   return `${spoolId}.${group}${variantSuffix}.${recipientsDigest(recipients)}`;
 }
+
+/** The last part of a delay notification's id, after that of the queue entry or the spooled message. */
+export const DELAY_NOTICE_SERIAL = 'd';
+
+export const isDelayNoticeId = (id: string): boolean =>
+  id.endsWith(`.${DELAY_NOTICE_SERIAL}`) && isQueueId(id);
 
 const recipientsDigest = (names: readonly string[]): string =>
   hash('sha256', names.join('\n')).slice(0, RECIPIENTS_DIGEST_CHARS);

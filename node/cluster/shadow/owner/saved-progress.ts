@@ -10,17 +10,18 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
+import { isDelayNoticeId } from '#node/storage/queue/queue-header.ts';
 import { extractOutcomes, progressCount, withoutStateMarkers } from '../protocol/progress.ts';
 import { type Progress, progressSchema } from '../protocol/shadow-protocol.ts';
 
 const progressPath = ({ spoolRetained }: Layout, spoolId: string): string =>
   join(spoolRetained, `${spoolId}.json`);
 
-/** Writes only if there is an outcome, and more than `savedCount` to save. Returns the new count. */
+/** Writes only if there is an outcome or a delay notification, and more than `savedCount` to save. Returns the new count. */
 export function saveProgress(layout: Layout, current: Progress, savedCount: number): number {
   const progress = withoutStateMarkers(current);
-  if (progressCount(progress) === savedCount || extractOutcomes(progress.left).length === 0)
-    return savedCount;
+  if (progressCount(progress) === savedCount) return savedCount;
+  if (extractOutcomes(progress.left).length === 0 && !progress.left.some(isDelayNoticeId)) return savedCount;
   replaceFile(progressPath(layout, progress.spoolId), JSON.stringify(progress), FILE_MODE);
   return progressCount(progress);
 }

@@ -4,7 +4,7 @@
  * A pair is one sender and one recipient, who share a PDF password.
  */
 import type { NewEvent } from '#consensus/event-log.ts';
-import { decodeEvent, encodeEvent } from '#domain/kernel/decider.ts';
+import { decodeEvent, encodeEvent, foldStream } from '#domain/kernel/decider.ts';
 import { pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
 import { pdfAddressStream } from '#domain/partners/pdf/pdf-address.ts';
 import {
@@ -13,13 +13,15 @@ import {
   pdfInvitationStream,
 } from '#domain/partners/pdf/pdf-invitation.ts';
 import {
+  currentPassword,
   PDF_PASSWORD_EVENT,
   type PdfPairEvent,
   pdfPairDecider,
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
+import { pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import type { PairId } from '#node/partners/pdf-passwords/pair-passwords.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { eventId, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type Change, hasKind, type MergeLog, type MergeRule, replayCommand } from './merge-rule.ts';
 
@@ -84,7 +86,8 @@ async function mergePair(source: NewEvent, conflicts: Conflicts, log: MergeLog):
       // Messages that wait for the other side's invitation are not released by a registration here.
       if (!conflicts.password && !(conflicts.invitation && event.origin === 'chosen')) return [source];
       const supersededAt = Math.max(at, log.createMeta([source], 'supersede').atMs);
-      return [{ ...source, ...encodeEvent(pdfPairDecider, { ...event, supersededAt }) }];
+      const superseded = { ...source, ...encodeEvent(pdfPairDecider, { ...event, supersededAt }) };
+      return [superseded, ...(await requestConflictNotice(source, supersededAt, log))];
     }
     case 'PdfPasswordVoided':
       if (conflicts.password) return []; // The password that it meant has been replaced.
@@ -98,6 +101,18 @@ async function mergePair(source: NewEvent, conflicts: Conflicts, log: MergeLog):
     default:
       return [];
   }
+}
+
+/** Has the sender told which of the two passwords applies, unless they are not meant to know it. */
+async function requestConflictNotice(source: NewEvent, at: number, log: MergeLog): Promise<NewEvent[]> {
+  const current = currentPassword(foldStream(pdfPairDecider, await log.read(source.stream)), at);
+  const { delivery } = foldStream(pdfPolicySetting, await log.read(pdfPolicySetting.stream));
+  const isKnownToSender =
+    current?.origin === 'stated' ||
+    (current?.origin === 'made' && !current.handedOver && delivery !== 'messenger');
+  if (!isKnownToSender) return [];
+  const request = { ...source, id: eventId(source.id, 1), reason: 'both sides issued a password' };
+  return replayCommand(log, pdfPairDecider, request, { type: 'RequestPdfNotice', at });
 }
 
 async function mergeInvitation(source: NewEvent, conflicts: Conflicts, log: MergeLog): Promise<NewEvent[]> {

@@ -14,10 +14,12 @@ import { domainKeyMergeRule } from './merge-domain-keys.ts';
 import { keyMergeRule } from './merge-keys.ts';
 import { partnerKeyMergeRule } from './merge-partner-keys.ts';
 import { pdfMergeRule } from './merge-pdf.ts';
+import { phoneNumberMergeRule } from './merge-phone-numbers.ts';
+import { uploadLinkMergeRule } from './merge-upload-links.ts';
 import { webmailMergeRule } from './merge-webmail.ts';
 
 export interface OfflinePorts
-  extends Pick<ProtectContext, 'layout' | 'systemQueue' | 'node' | 'models' | 'nowMs' | 'log'> {
+  extends Pick<ProtectContext, 'layout' | 'systemQueue' | 'node' | 'hostname' | 'models' | 'nowMs' | 'log'> {
   readonly ledger: LedgerPort;
   readonly keys: KeysPort;
 }
@@ -35,6 +37,8 @@ export async function followLog(
     domainKeyMergeRule,
     codeMergeRule,
     actionMergeRule,
+    uploadLinkMergeRule,
+    phoneNumberMergeRule(ports),
     webmailMergeRule(ports),
     pdfMergeRule({ ledger, closeMailbox: (pair, password) => closePdfMailbox(ports, pair, password) }),
   ];

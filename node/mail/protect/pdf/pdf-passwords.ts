@@ -17,13 +17,17 @@ import {
 } from '#domain/partners/pdf/pdf-invitation.ts';
 import {
   currentPassword,
+  hasPasswordConflict,
+  isAnySender,
   isRenewal,
   OFFLINE_NUMBER_MIN,
   type PdfPassword,
   pdfPairDecider,
   pdfPairStream,
+  wildcardSender,
 } from '#domain/partners/pdf/pdf-pair.ts';
 import { allowsPdfRegistration, type PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { getAddressLanguage, nodeMeta } from '#node/mail/protect/context/context.ts';
 import { getDomainTemplate, getPortalUrl } from '#node/partners/page-kit/branding.ts';
 import {
@@ -63,6 +67,10 @@ export interface PdfPasswordPorts
   readonly sms: Sms;
   readonly fetch: Pick<FetchPort, 'post'>;
   readonly outbox: Pick<Outbox, 'record' | 'has'>;
+  /** Absent if there are no other gateways. */
+  readonly gateways?: { mayHaveUnmergedChanges(): Promise<boolean> };
+  /** The deferred messages, by spool id. */
+  readonly state?: { readonly reasons: ReadonlyMap<string, string> };
 }
 
 export function createPdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHandler {
@@ -76,11 +84,15 @@ export function createPdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHa
       const { models, keys } = ports;
       const template = getDomainTemplate(models, request.sender);
       const portalUrl = getPortalUrl(models, request.sender);
-      const { version, origin, spoolId } = lookup.password;
+      const { version, origin, spoolId, since } = lookup.password;
       const link = buildLink(models, pair, version, request);
       const reply = portalUrl === null ? null : await buildReplyLink(keys, portalUrl, link);
       const stream = pdfPairStream(pair.sender, pair.recipient);
-      const isNew = spoolId === request.spoolId;
+      // Nobody has been told a password whose first message is still deferred.
+      const isUndisclosed = origin === 'made' && ports.state?.reasons.has(spoolId) === true;
+      const isNew = spoolId === request.spoolId || (isUndisclosed && !isAnySender(pair.sender));
+      const isInDoubt =
+        !isNew && (isUndisclosed || (await mayHaveNewerPassword(ports, pair, since, request)));
       const delivery = await resolveDelivery(ports, pair, lookup.password, request);
       return {
         kind: 'ready',
@@ -92,6 +104,7 @@ export function createPdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHa
         isNew,
         earlierNotices: !isNew && isSpoolId(spoolId) ? [{ purpose: 'password', message: spoolId }] : [],
         isRenewed: isRenewal(models.pdf.getPair(pair.sender, pair.recipient), lookup.password),
+        ...(isInDoubt && { issuedAtMs: since }),
         delivery,
         template,
         reply,
@@ -121,6 +134,21 @@ const resolvePair = ({ models }: PdfPasswordPorts, request: PdfPasswordRequest):
     ),
   recipient: request.recipient,
 });
+
+/** Whether the sender or the recipient may have got another password after the one that was issued at `since`. */
+async function mayHaveNewerPassword(
+  { models: { pdf, users }, gateways }: PdfPasswordPorts,
+  pair: PairId,
+  since: number,
+  { sender, recipient }: PdfPasswordRequest,
+): Promise<boolean> {
+  if (hasPasswordConflict(pdf.getPair(pair.sender, recipient))) return true;
+  // The policy may have changed between a password for each sender and one for all.
+  const senders = [sender, wildcardSender(users.findOrganisation(sender) ?? FIRST_ORGANISATION)];
+  const passwords = senders.flatMap((pairSender) => pdf.getPair(pairSender, recipient).passwords);
+  if (passwords.some((password) => password.since > since)) return true;
+  return (await gateways?.mayHaveUnmergedChanges()) ?? false;
+}
 
 /** The sender's language is that of the mail domain, which is also the fallback for the recipient. */
 export function resolvePdfLanguages(

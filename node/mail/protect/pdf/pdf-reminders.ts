@@ -11,6 +11,7 @@ import { pdfInvitationNotice } from '#domain/partners/pdf/carrier-message.ts';
 import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
 import {
   currentPassword,
+  hasPasswordConflict,
   isRenewal,
   type PdfPair,
   pdfPairDecider,
@@ -138,13 +139,16 @@ async function resendPassword(ports: MailingPorts, pair: PdfPair, write: WriteSy
   await catchUp(ports);
   if (result.kind === 'refused' || result.events.length === 0) return;
   const language = getAddressLanguage(ports.models, sender);
-  const notice = { kind: 'disclosed', text: password, isRenewed: isRenewal(pair, current) } as const;
+  const isConflict = hasPasswordConflict(pair);
+  const isRenewed = !isConflict && isRenewal(pair, current);
+  const notice = { kind: 'disclosed', text: password, isRenewed } as const;
   const { fromName, ...content } = buildSenderNotice({
     language,
     subject: '',
     sentAt: formatDay(current.since, language, resolveTimeZone(ports.settings)),
     recipients: [{ address: recipient, outcome: { kind: 'pdf', password: notice } }],
     subjectPasswordProblem: null,
+    hasPasswordConflict: isConflict,
   });
   await sendNotice(
     { ...ports, write },

@@ -26,6 +26,7 @@ import {
 import { createKeysClient, createPdfKeysClient } from '#node/pki/keys/client.ts';
 import { createFetchClient } from '#node/platform/fetch/client.ts';
 import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
+import { isDelayNoticeId } from '#node/storage/queue/queue-header.ts';
 import { createQueueWriter, type QueueWriter } from '#node/storage/queue/queue-writer.ts';
 import type { SealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { classifyWithKeys, withAuthentication } from './classify/classify.ts';
@@ -33,12 +34,13 @@ import { classify } from './classify/gather-facts.ts';
 import { createRuleSetCache } from './classify/rule-set-cache.ts';
 import { ciphertextDigests } from './content/ciphertexts.ts';
 import type { OfferedKey } from './contracts/discovered-keys.ts';
-import type {
-  OutgoingQueue,
-  PipelinePorts,
-  PipelineSettings,
-  RenderPdf,
-  SpooledJob,
+import {
+  type OutgoingQueue,
+  type PipelinePorts,
+  type PipelineSettings,
+  type RenderPdf,
+  type SpooledJob,
+  wasQuarantined,
 } from './contracts/ports.ts';
 import { emptyReport, type MessageReport, quarantineReport } from './contracts/report.ts';
 import {
@@ -139,7 +141,8 @@ export function createPipeline(settings: PipelineSettings, callMain: CallMain, m
     const file = await openSpoolFile(job.path, decryptFileKey);
     try {
       const context = { job, isAdopted: priorProgress !== null, ports, requestFacts, authentication };
-      const message = { header: withRequeueTime(file.header), octets: file.octets };
+      const header = withDelayNotified(withRequeueTime(file.header), job, priorProgress);
+      const message = { header, octets: file.octets };
       if (message.header.isSystemMail) return await queueSystemMail(message, priorProgress, writer, settings);
       const result = priorProgress
         ? await processAdopted(message, priorProgress, context)
@@ -154,9 +157,17 @@ export function createPipeline(settings: PipelineSettings, callMain: CallMain, m
 
 /** After weeks in the quarantine, a message or its bounce would otherwise get only one delivery attempt. */
 function withRequeueTime(header: SpoolHeader): SpoolHeader {
-  const { firstDecisions, pdfWaited, isInterrupted, sendBack } = header;
-  const wasQuarantined = firstDecisions !== undefined || pdfWaited || isInterrupted || sendBack;
-  return wasQuarantined ? { ...header, requeuedAtMs: Date.now() } : header;
+  return wasQuarantined(header) ? { ...header, requeuedAtMs: Date.now() } : header;
+}
+
+/** Keeps `send` from repeating the delay notification of this gateway or the previous one. */
+function withDelayNotified(
+  header: SpoolHeader,
+  job: SpooledJob,
+  progress: PriorProgress | null,
+): SpoolHeader {
+  const isNotified = job.delayNotified || (progress !== null && [...progress.sentIds].some(isDelayNoticeId));
+  return isNotified ? { ...header, delayNotified: true } : header;
 }
 
 const withoutDecision = (report: MessageReport): PipelineResult => ({ report, records: [], markers: [] });

@@ -20,7 +20,7 @@ interface Ports extends Omit<NumberPorts, 'keys'>, Pick<ProtectContext, 'feed' |
   readonly keys: Pick<KeysPort, 'sealPhoneNumber' | 'openPhoneNumber'>;
 }
 
-/** Returns null if this sender could already use this number. Storing one needs a majority. */
+/** Returns null if this sender could already use this number. */
 export async function storeNumber(ports: Ports, request: PhoneNumberRequest): Promise<NumberOutcome | null> {
   const { spoolId, sender, recipient, number } = request;
   let stored = await lookUpNumber(ports, recipient);

@@ -38,6 +38,8 @@ export interface DispatchPorts<R> {
   isInLocalSpool(job: SpooledJob): boolean;
   /** Reports why a message is deferred, or null once it no longer is. */
   onWait(spoolId: string, reason: string | null): void;
+  /** Whether the sender has had a delay notification while the message was deferred. */
+  isDelayNotified?(spoolId: string): boolean;
   readonly log: Log;
 }
 
@@ -90,7 +92,11 @@ export function createDispatcher<R>(
       }
       const usesSharedWorker = crashes === 0 && !suspects.has(spoolId);
       hasCounterFile ||= !usesSharedWorker;
-      const attemptJob = isRetry ? { ...job, isRetry } : job;
+      const attemptJob = {
+        ...job,
+        ...(isRetry && { isRetry }),
+        ...(ports.isDelayNotified?.(spoolId) && { delayNotified: true }),
+      };
       const result = await (usesSharedWorker
         ? ports.pool.run(attemptJob, 'shared')
         : runIsolated(attemptJob, crashes + 1));

@@ -27,6 +27,8 @@ export interface MessageFinisher {
     report: Pick<MessageReport, 'recipients' | 'reports'>,
     markers?: readonly string[],
   ): Promise<void>;
+  /** For a report about a message that is still waiting. The message is not done before the report has left. */
+  onReportQueued(spoolId: string, queueId: string): void;
   isReplicated(): boolean;
   close(): Promise<void>;
 }
@@ -50,6 +52,7 @@ export function createMessageFinisher(layout: Layout, recycler: FileRecycler, lo
 
   return {
     isReplicated,
+    onReportQueued: (spoolId, queueId) => progress.notify({ type: 'reported', spoolId, queueId }),
     async finish(job, { recipients, reports }, markers) {
       const keepsOriginal = isReplicated();
       await (keepsOriginal ? retainOriginal(job) : recycler.recycle(job.path));

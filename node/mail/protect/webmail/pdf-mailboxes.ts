@@ -3,7 +3,11 @@ import { pairVisibleTo, pdfPairStream, replyPasswords } from '#domain/partners/p
 import { repliesInWebmail } from '#domain/partners/pdf/pdf-policy.ts';
 import { openLink, type PdfLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { UNKNOWN_ACCOUNT } from '#node/partners/webmail/protocol/gateway-request.ts';
-import { MAY_REPLY_TO_PDF, type ProofRequest, REQUEST_PDF_PASSWORD } from '#node/partners/webmail/protocol/pdf-link.ts';
+import {
+  MAY_REPLY_TO_PDF,
+  type ProofRequest,
+  REQUEST_PDF_PASSWORD,
+} from '#node/partners/webmail/protocol/pdf-link.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ProtectContext } from '../context/context.ts';
 import { createForgottenPasswordNotifier, type ForgottenPasswordPorts } from '../pdf/forgotten-password.ts';

@@ -97,7 +97,11 @@ export const unknownAccountFlag = ({ models }: CodeHandlerPorts, mailbox: string
   mailbox === '' || models.webmail.findAccountByName(mailbox) ? {} : UNKNOWN_ACCOUNT;
 
 /** Also flags an open account that has never had a mobile number: a gateway that works offline may have stored one. */
-async function unknownChannelFlag(ports: CodeHandlerPorts, grant: Grant, method: CodeMethod): Promise<object> {
+async function unknownChannelFlag(
+  ports: CodeHandlerPorts,
+  grant: Grant,
+  method: CodeMethod,
+): Promise<object> {
   const account = method === 'sms' ? await findGrantAccount(ports, grant) : null;
   if (!account) return unknownAccountFlag(ports, grant.mailbox);
   const history = await ports.ledger.readStream(phoneNumberStream(account.address));

@@ -70,7 +70,13 @@ export function classifyFault(code: string | undefined): Fault {
  * The key may be lost for good, or a document may be what overloads the host, so an operator must eventually be able to
  * inspect, bounce or delete the message.
  */
-export const mayBePermanent = ({ message, code }: Error & { readonly code?: string }): boolean =>
+export const mayBePermanent = ({
+  message,
+  code,
+}: {
+  readonly message: string;
+  readonly code?: string;
+}): boolean =>
   code === 'unavailable' && (message.endsWith(KEY_NOT_IN_HSM_MESSAGE) || message === READER_STARVED);
 
 /** The deferral reason shown to operators. Messages that wait for the same thing get the same text. */

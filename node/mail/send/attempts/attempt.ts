@@ -54,7 +54,7 @@ export function newAttempt(header: QueueHeader, previous: QueuedState | null, li
         previous?.recipients[index] ?? { address: recipient.address, state: 'waiting', answer: '' },
     ),
     attempts: (previous?.attempts ?? 0) + 1,
-    delayNotified: previous?.delayTold ?? false, // legacy name
+    delayNotified: previous?.delayTold || header.delayNotified === true, // legacy name
     openJobs: 0,
     unreachable: null,
     lastReply: previous?.lastAnswer ?? '',

@@ -1,5 +1,6 @@
 /** The connections over which a message travelled, each with its TLS. Pure. */
 
+import { isDelayNoticeId } from '#node/storage/queue/queue-header.ts';
 import { noticeRecords } from './recipient-notices.ts';
 import type { MessageRecords, SendRecord } from './trace-records.ts';
 
@@ -34,7 +35,10 @@ export function buildHops({ received, decided, notice, sent }: MessageRecords): 
   };
   if (notice?.result) return [];
   const hops = (notice ? noticeRecords({ notice, sent }) : sent)
-    .filter(({ event, queueId }) => event === 'delivered' && (!decided || protections.has(queueId)))
+    .filter(
+      ({ event, queueId }) =>
+        event === 'delivered' && (decided ? protections.has(queueId) : !isDelayNoticeId(queueId)),
+    )
     .map(
       (record): Hop => ({
         direction: 'out',

@@ -22,6 +22,8 @@ export interface SpooledJob {
   readonly isRetry?: boolean;
   /** Another gateway may have to finish the message, and needs its outcome. */
   readonly isReplicated?: boolean;
+  /** Its sender has had a delay notification from this gateway. */
+  readonly delayNotified?: boolean;
 }
 
 /** Renders a message as an encrypted PDF, within the time and memory limits of the worker or the printing browser. */
@@ -72,6 +74,13 @@ export interface PipelinePorts {
   /** Collects scratch storage that is closed when the message is done. */
   readonly scratches?: SealedScratch[];
 }
+
+export const wasQuarantined = ({
+  firstDecisions,
+  pdfWaited,
+  isInterrupted,
+  sendBack,
+}: ReceivedMessage['header']): boolean => Boolean(firstDecisions || pdfWaited || isInterrupted || sendBack);
 
 /** Distinguishes the runs that replace a queued copy, after failed TLS or a takeover. Empty for any other run. */
 export function getRunIdParts({

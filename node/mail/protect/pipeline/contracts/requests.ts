@@ -509,6 +509,8 @@ export type PdfPasswordResponse = PdfLanguages &
         readonly isNew: boolean;
         /** The password replaces an earlier one. */
         readonly isRenewed: boolean;
+        /** When the password was issued. Present if the sender or the recipient may have got another one since. */
+        readonly issuedAtMs?: number;
         readonly earlierNotices?: readonly EarlierNotice[];
         /** How a generated password reaches the recipient. */
         readonly delivery: PdfPolicy['delivery'];

@@ -93,7 +93,7 @@ function buildRecipientReport(
 }
 
 /** Parses the header alone. The result has no fields if the header exceeds the limits. */
-function parseHeaderOnly(octets: Octets): MimeEntity {
+export function parseHeaderOnly(octets: Octets): MimeEntity {
   const head = Buffer.from(octets.slice(0, Math.min(octets.sizeBytes, HEADER_BYTES_MAX)));
   const ends = ['\r\n\r\n', '\n\n'].map((end) => head.indexOf(end)).filter((index) => index !== -1);
   const header = head.subarray(0, ends.length > 0 ? Math.min(...ends) + 2 : head.length);

@@ -27,7 +27,7 @@ export function buildQueueHeader(
   zone: QueueHeader['zone'],
   kind: QueueHeader['kind'],
 ): QueueHeader {
-  const { spoolId, session, releasedAtMs, requeuedAtMs } = message.header;
+  const { spoolId, session, releasedAtMs, requeuedAtMs, delayNotified } = message.header;
   return {
     v: 1,
     queueId,
@@ -39,6 +39,7 @@ export function buildQueueHeader(
     traceId: spoolId,
     ...(message.senderLanguage && { language: message.senderLanguage }),
     ...reportsFromOption(message),
+    ...(delayNotified && { delayNotified }),
     ...(kind === 'mail' &&
       message.senderNotices && {
         reports: getCustomReportTexts(message.senderNotices, message.senderLanguage),

@@ -231,7 +231,9 @@ function toDeliveryOutcome(
 
 function describePdfPassword({ response, password }: PdfAccess): NoticePassword {
   if (response.kind !== 'ready' || response.origin === 'chosen') return { kind: 'chosen' };
-  if (password === null || !response.isNew) return { kind: 'known' };
+  const { issuedAtMs } = response;
+  if (password === null || !response.isNew)
+    return issuedAtMs === undefined ? { kind: 'known' } : { kind: 'dated', issuedAtMs };
   if (response.origin === 'stated') return { kind: 'stated' };
   if (response.delivery !== 'sender') return { kind: response.delivery };
   return { kind: 'disclosed', text: password, isRenewed: response.isRenewed };

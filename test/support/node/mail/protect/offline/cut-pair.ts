@@ -100,7 +100,15 @@ export async function cutPair() {
     while (!(await eventLog.vault.get('webmail-names'))) await wait(10); // The last key that `keys` prepares.
     const keys = createKeysClient(layout);
     const pdfKeys = createPdfKeysClient(layout);
-    const ports = { keys, layout, node: 'standby', models: new ReadModels(), nowMs, log };
+    const ports = {
+      keys,
+      layout,
+      node: 'standby',
+      hostname: 'standby.example.org',
+      models: new ReadModels(),
+      nowMs,
+      log,
+    };
     const { ledger, feed, mergeJob } = await followLog({ ...ports, ledger: local });
     const certificateAuthority = createCertificateAuthority({ ledger, keys }, SETTINGS);
     return {
