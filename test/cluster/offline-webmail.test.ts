@@ -1,11 +1,12 @@
 /**
  * Webmail on a pair without a witness, with a real webmail server that both gateways reach: on both sides of a cut, after
- * it has healed, and on the standby alone.
+ * it has healed, and on the standby alone. Meanwhile a message waits for a virus scanner, and its sender is notified once.
  *
  * @story
  */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import type { WebmailAccountRow } from '#node/partners/webmail-accounts/manage-accounts.ts';
@@ -14,6 +15,7 @@ import { addDomain, ScratchCluster } from '#test/support/cluster/run-cluster.ts'
 import { Wires } from '#test/support/cluster/wires.ts';
 import { filledForm } from '#test/support/gateway/compose-form.ts';
 import { decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
+import { extractPdfPassword, extractText } from '#test/support/gateway/pdf-partner.ts';
 import { alice, pdfStage } from '#test/support/gateway/pdf-stage.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { until } from '#test/support/gateway/until.ts';
@@ -23,6 +25,9 @@ import { type Visitor, visitorAt } from '#test/support/gateway/webmail-stage.ts'
 const WITHIN_MS = 90_000;
 const mia = 'mia@client.example';
 const noah = 'noah@client.example';
+const paula = 'paula@client.example';
+const ulla = 'ulla@client.example';
+const unscanned = 'unscanned@client.example';
 const CHOSEN = { voter: 'green piano over seven hills', standby: 'red violin under eight lakes' };
 
 const wires = new Wires();
@@ -36,12 +41,20 @@ const soon = (holds: () => boolean | Promise<boolean>): Promise<void> =>
 
 before(async () => {
   server = await webmailServer();
-  cluster = await ScratchCluster.start({ wires, settings: { cluster: { offlineLimitMs: 3_600_000 } } });
+  const settings = { cluster: { offlineLimitMs: 3_600_000 }, send: { delayNoticeAfterMs: 1000 } };
+  cluster = await ScratchCluster.start({ wires, settings });
   voter = cluster.first;
   await Promise.all([server.start(), addDomain(voter, 'example.org')]);
   await server.pairWith(voter);
   const encrypt = { do: 'encrypt', methods: ['webmail'], otherwise: 'back-to-sender' };
+  const scan = { do: 'scan', infected: 'hold', unscannable: 'hold' };
+  const pdf = [{ ...encrypt, methods: ['pdf'] }, { do: 'acknowledge' }];
+  await pdfStage(voter).setPolicy({ singleSignIn: true });
+  await voter.admin.mutate('contact.setSettings', { settings: { uploadLinks: true } });
   await pdfStage(voter).publish([
+    { name: 'scan', when: { recipient: [unscanned] }, passes: [{ actions: [scan, { do: 'nothing' }] }] },
+    { name: 'pdf', when: { recipient: [paula] }, passes: [{ actions: pdf }] },
+    { name: 'plain', when: { recipient: [ulla] }, passes: [{ actions: [{ do: 'nothing' }] }] },
     { name: 'partners', when: { direction: 'outgoing' }, passes: [{ actions: [encrypt] }] },
     { name: 'replies', when: { direction: 'incoming' }, passes: [{ actions: [{ do: 'decrypt' }] }] },
   ] as never);
@@ -92,7 +105,33 @@ const accountsOn = async (gateway: Gateway): Promise<string[]> =>
     .map(({ address, state, isSuperseded }) => `${address} ${state}${isSuperseded ? ' superseded' : ''}`)
     .sort();
 
+/** The notices about this message that contain the text, from either gateway. */
+const notices = (id: string, text: string): string[] =>
+  cluster.gateways
+    .flatMap((gateway) => pdfStage(gateway).noticesAbout(id))
+    .map((mail) => decodeQuotedPrintable(mail.text))
+    .filter((notice) => notice.includes(text));
+
+/** There is no scanner, so the message waits. Resolves with its Message-ID once its sender has been notified. */
+async function sendUnscanned(gateway: Gateway): Promise<string> {
+  const id = await pdfStage(gateway).send({ to: [unscanned], subject: 'Waiting' });
+  await soon(() => notices(id, 'Action: delayed').length > 0);
+  return id;
+}
+
 describe('webmail on a pair', () => {
+  let waitingId: string;
+  const pdfPasswords: string[] = [];
+
+  it('notifies the sender of a message that waits', async () => {
+    waitingId = await sendUnscanned(standby);
+    const holdsProgress = (): boolean =>
+      readdirSync(voter.layout.shadow, { recursive: true, encoding: 'utf8' })
+        .filter((name) => name.endsWith('.jsonl'))
+        .some((name) => /\.d"/.test(readFileSync(join(voter.layout.shadow, name), 'utf8')));
+    await soon(holdsProgress);
+  });
+
   it('opens an account for the same address on both sides of a cut, and routes each reply to its side', async () => {
     wires.isolate(standby.folder);
     await cluster.settled(standby, ({ writable }) => !writable);
@@ -111,6 +150,32 @@ describe('webmail on a pair', () => {
     }
   });
 
+  it('accepts the reply to a PDF from either side', async () => {
+    for (const [i, gateway] of [voter, standby].entries()) {
+      const id = await pdfStage(gateway).send({ to: [paula], subject: 'Your results' });
+      const password = extractPdfPassword(await pdfStage(gateway).noticeAbout(id), paula);
+      pdfPasswords.push(password);
+      const path = await emailed(gateway, paula, /(\/p\/\w{20})/);
+      const visitor = visitorAt(server.url);
+      await soon(async () => (await visitor.get(path)).ok);
+      assert.equal((await visitor.post(path, { password })).status, 303);
+      await reply(visitor, `Thanks for PDF ${i}`, gateway);
+    }
+  });
+
+  it('opens an upload link that the standby has made', async () => {
+    await pdfStage(standby).send({ to: [ulla], subject: 'Your files {upload}' });
+    const response = await visitorAt(server.url).get(await emailed(standby, ulla, /(\/upload\/[\w-]+)/));
+    assert.equal(response.status, 200);
+    assert.match(await response.text(), /type="file"/);
+  });
+
+  it('does not notify again about the waiting message, which the voter has taken over', async () => {
+    await soon(() => readdirSync(voter.layout.spoolReady).length > 0);
+    await sendUnscanned(voter);
+    assert.equal(notices(waitingId, 'Action: delayed').length, 1);
+  });
+
   it('keeps both accounts and their passwords after the cut has healed', async () => {
     wires.heal();
     const expected = [`${mia} chosen`, `${mia} chosen superseded`];
@@ -127,6 +192,20 @@ describe('webmail on a pair', () => {
       .flatMap(({ delivered }) => delivered)
       .filter(({ text }) => /^Subject: Reply \d/m.test(text));
     assert.equal(replies.length, 4);
+  });
+
+  it('tells the sender which PDF password applies after the cut', async () => {
+    const findNotice = (): string | undefined =>
+      cluster.gateways
+        .flatMap(({ delivered }) => delivered.map(({ text }) => decodeQuotedPrintable(text)))
+        .find((text) => /two\s+passwords/.test(text));
+    await soon(() => findNotice() !== undefined);
+    assert.match(findNotice() ?? '', new RegExp(`Password: ${pdfPasswords[0]}`));
+    const id = await pdfStage(standby).send({ to: [paula], subject: 'More results' });
+    assert.match(
+      extractText(await pdfStage(standby).noticeAbout(id)),
+      /the\s+one\s+that\s+was\s+issued\s+on/,
+    );
   });
 
   it('invites a new recipient, sends a sign-in code and accepts a reply on the standby alone', async () => {
@@ -152,5 +231,6 @@ describe('webmail on a pair', () => {
 
     await voter.start();
     await soon(async () => (await accountsOn(standby)).includes(`${noah} chosen`));
+    assert.equal(notices(waitingId, 'Action: delayed').length, 1);
   });
 });
