@@ -18,6 +18,7 @@ export type UpgradeRow = NonNullable<UpgradeStatus['upgrade']>;
 export type UpgradePlan = Output<typeof api.upgrade.plan>;
 export type Divergence = Output<typeof api.divergences.list>[number];
 export type DivergedEventRow = Output<typeof api.divergences.events>['rows'][number];
+export type HistoryRow = Output<typeof api.cluster.history>['rows'][number];
 export type ClusterMember = ClusterStatus['members'][number];
 export type ClusterReplacement = NonNullable<ClusterStatus['replacement']>;
 export type ReplacementStage = ClusterReplacement['now'];

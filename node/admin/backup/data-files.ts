@@ -46,6 +46,7 @@ export function listSubfolders(folder: string): string[] {
 const historyFolders = (layout: Layout): string[] => [
   layout.traceIndex,
   layout.reportCounts,
+  ...listSubfolders(layout.reportCountCopies),
   ...listSubfolders(layout.traceReplicaIndexes),
   layout.trace,
   ...listSubfolders(layout.traceReplicas),
@@ -64,6 +65,7 @@ function excludedPaths(layout: Layout): ReadonlySet<string> {
     // Copied as snapshots.
     ...historyFolders(layout),
     webmailRowsFolder(layout),
+    layout.reportCountCopies,
     layout.traceReplicaIndexes,
     layout.traceReplicas,
   ]);
@@ -89,7 +91,9 @@ export function* listDataFiles(layout: Layout): Generator<string> {
   yield* listFiles([...markerFolders, ...shadowFolders(layout)], 'records');
   yield* listFiles(messageFolders(), 'messages');
   yield `${webmailRowsFolder(layout)}/`; // Before its files: webmail recovers a file without a row, but not the reverse.
-  yield* walkFiles(layout.root, new Set([...excluded, ...messageFolders(), ...markerFolders]));
+  yield* walkFiles(layout.historyCopyStates); // Before the copies, so that they have at least what it says.
+  const copied = [...messageFolders(), ...markerFolders, layout.historyCopyStates];
+  yield* walkFiles(layout.root, new Set([...excluded, ...copied]));
   // After a restore, other processes need these before `web` has started.
   yield* [layout.sharedSettings, layout.tlsRoots, layout.sendCas, layout.fetchCas].filter((path) =>
     existsSync(path),

@@ -102,6 +102,7 @@ import {
 } from '#node/admin/features/system/divergences/divergences-service.ts';
 import { createFailoverDrill } from '#node/admin/features/system/drill/drill-service.ts';
 import { endpointsService } from '#node/admin/features/system/endpoints/endpoints-service.ts';
+import type { HistorySurvey } from '#node/admin/features/system/history/history-survey.ts';
 import { systemAlerts } from '#node/admin/features/system/host/local-host.ts';
 import { systemService } from '#node/admin/features/system/host/system-service.ts';
 import { logSettingsService } from '#node/admin/features/system/log-settings/log-settings-service.ts';
@@ -131,6 +132,7 @@ import { usersService } from '#node/admin/features/users/users/users-service.ts'
 import type { AlertSources } from '#node/admin/server/api/alert-source.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 import type { OfflineActionDeps } from '#node/admin/server/api/offline-actions.ts';
+import type { ListHistoryCopies } from '#node/admin/server/api/history-copies.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
@@ -172,6 +174,8 @@ export interface ServerDeps extends OfflineActionDeps {
   readonly reader: ReturnType<typeof createRecordReader>;
   readonly queryGateways: QueryGateways;
   readonly localReports: LocalReports;
+  readonly listHistoryCopies: ListHistoryCopies;
+  readonly surveyHistory: () => Promise<HistorySurvey>;
   readonly queue: Omit<QueueService, keyof DigestService>;
   readonly readScheduler: ReturnType<typeof createReadScheduler>;
   readonly eraseLocally: EraseLocally;

@@ -8,7 +8,11 @@ import { openLocalStore } from '#node/admin/features/access/operators/local-stor
 import { createSessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
 import { serveDeliveries } from '#node/admin/features/mail/messages/find-deliveries.ts';
 import { openLocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
-import { createGatewayQuerier, serveTraces } from '#node/admin/features/mail/messages/query-gateways.ts';
+import {
+  createGatewayQuerier,
+  serveTraces,
+  withHistoryCopies,
+} from '#node/admin/features/mail/messages/query-gateways.ts';
 import { createClusterQueue, queueHandlers } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import { createLocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
 import { watchOfflineConflicts } from '#node/admin/features/mail/queue/offline-conflicts.ts';
@@ -23,6 +27,7 @@ import { gatewayCountsHandler } from '#node/admin/features/monitoring/status/loc
 import { createLocalRecords, createRecordReader } from '#node/admin/features/policy/records/record-reader.ts';
 import { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { endpointsHandler } from '#node/admin/features/system/endpoints/known-gateways.ts';
+import { openHistory } from '#node/admin/features/system/history/open-history.ts';
 import { createRetention } from '#node/admin/features/system/retention/retention.ts';
 import { createAddressMonitor } from '#node/admin/features/system/service-address/address-monitor.ts';
 import { detectFileEdits } from '#node/admin/features/system/settings/file-edits.ts';
@@ -108,8 +113,10 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const reader = shutdown.add(createRecordReader(layout));
   const isInternal = (address: string): boolean => models.users.findDomain(address) !== null;
   const timeZone = resolveTimeZone(settings);
+  const gateways = shutdown.add(createOtherGateways(cluster, peerProxy));
+  const history = openHistory({ ...deps, gateways, peerProxy });
   const traces = shutdown.add(
-    await openLocalTraces(layout, log, createLocalRecords(reader, models), isInternal),
+    await openLocalTraces(layout, log, createLocalRecords(reader, models), isInternal, history.currentNode),
   );
   const reportCounters = shutdown.add(
     await openReportTally(layout, log, { isInternal, timeZone, isDemo: settings.tryOut }),
@@ -117,8 +124,12 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const localReports = createLocalReports(reportCounters, (address) =>
     models.users.findOrganisation(address),
   );
-  const gateways = shutdown.add(createOtherGateways(cluster, peerProxy));
-  const queryGateways = createGatewayQuerier(traces, peerProxy, gateways);
+  const queryGateways = withHistoryCopies(
+    createGatewayQuerier(traces, peerProxy, gateways),
+    traces,
+    peerProxy,
+    history.listCopies,
+  );
   shutdown.add(await serveDeliveries(layout, queryGateways, log));
   const localQueue = createLocalQueue({ ...deps, journal, quarantine, traces });
   const queue = createClusterQueue(localQueue, gateways, peerProxy.adminRequest);
@@ -144,6 +155,18 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const outbox = shutdown.add(createSessionOutbox(baseDeps, openLocalStore(layout, 'sessions', log)));
   const codes = createCodeClaims({ ...deps, cluster, peerProxy }, openLocalStore(layout, 'used-codes', log));
   const removalDeps = { ...deps, traces, alertMonitor, removalLock: new Lock() };
+  const erasure = createLocalErasure({ ...removalDeps, reader });
+  const retention = createRetention({
+    ...removalDeps,
+    tally: reportCounters,
+    clock: watchClock(layout, log),
+  });
+  const replication = history.replicate({
+    ...removalDeps,
+    counts: reportCounters,
+    retention,
+    appliedErasures: erasure.applied,
+  });
   const serverDeps = {
     ...baseDeps,
     outbox,
@@ -156,12 +179,14 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     reader,
     queryGateways,
     localReports,
+    listHistoryCopies: history.listCopies,
+    surveyHistory: history.survey,
     queue,
     archive: quarantine,
     protect: quarantine,
     offlineConflicts: watchOfflineConflicts({ ...deps, queue: localQueue, traces }),
-    eraseLocally: createLocalErasure({ ...removalDeps, reader }),
-    retention: createRetention({ ...removalDeps, tally: reportCounters, clock: watchClock(layout, log) }),
+    eraseLocally: erasure.erase,
+    retention,
   };
   const {
     services,
@@ -184,6 +209,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     ...addressMonitor.peerHandlers,
     ...drill.peerHandlers,
     ...checklist.peerHandlers,
+    ...replication.peerHandlers,
     ...reportHandlers(localReports),
     ...queueHandlers(localQueue),
     gatewayCountsHandler(services),
@@ -231,6 +257,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     ...addressMonitor.jobs,
     ...rootJobs,
     ...createAdminJobs(serverDeps, upgradeManager, tls),
+    replication.job,
   ]);
   shutdown.add(() => Promise.all([jobs.stop(), backups.stop()]));
   return { url: server.url, deps: serverDeps, services, stop: () => shutdown.stop() };

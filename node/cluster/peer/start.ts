@@ -1,7 +1,7 @@
 /**
  * The `peer` process serves the other gateways of the cluster over HTTP/2 with mutual TLS.
  *
- * It stores copies of their messages and traces, and sends them ours (node/cluster/shadow/, node/storage/trace/). It
+ * It stores copies of their messages, sends them ours (node/cluster/shadow/), and relays the requests of `web`. It
  * runs only on cluster members: the supervisor starts it when `cluster/cluster.json` appears. It parses data from other
  * gateways after TLS has authenticated them.
  */
@@ -16,8 +16,6 @@ import { startPeerServer } from '#node/cluster/peer/link/peer-server.ts';
 import { requestDrain } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import { fetchUncopied } from '#node/cluster/shadow/protocol/uncopied.ts';
 import { startShadow } from '#node/cluster/shadow/start-shadow.ts';
-import { startTracePusher } from '#node/cluster/trace-replication/push-traces.ts';
-import { traceCopiesRoute } from '#node/cluster/trace-replication/trace-copies.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
@@ -29,6 +27,7 @@ import { candidateGateways, hsmKeyRoute, requestHsmOperation } from './hsm-key-r
 import { generationRoutes, joinRoute } from './membership-routes.ts';
 import type { PeerProxyPort } from './peer-proxy-client.ts';
 import { createGatewayProbes } from './probes.ts';
+import { pushedTracesRoute } from './pushed-traces.ts';
 import { adminRequestRoute, sendAdminRequest, sendTraceQuery, traceRoute } from './web-routes.ts';
 
 const CERTIFICATE_POLL_MS = 2000; // The same interval at which `ledger` checks whether the certificates need renewal.
@@ -57,8 +56,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const shadow = shutdown.add(
     await startShadow({ settings, layout, log, cluster, ledger, client, isUnresponsive }),
   );
-  const copies = shutdown.add(traceCopiesRoute(layout.traceReplicas));
-  const tracePusher = startTracePusher({ folder: layout.trace, client, view: currentView, log });
+  const pushedTraces = shutdown.add(pushedTracesRoute(layout.traceReplicas));
   const gateways = (): string[] | null => view && listOtherGateways(view).map(({ node }) => node);
   const conversations = shutdown.add(
     replicateConversations({
@@ -95,7 +93,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       ...generationRoutes(cluster, log),
       segmentsRoute(ledger),
       joinRoute(cluster, settings.spool.shadow, log),
-      copies.route,
+      pushedTraces.route,
       traceQueries.route,
       adminRequests.route,
       hsmKeys.route,
@@ -116,7 +114,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     server.closeUntrustedSessions();
   }
   // Callers stop first, then the listener that other gateways use.
-  for (const resource of [server, tracePusher, proxyServer, subscription]) shutdown.add(resource);
+  for (const resource of [server, proxyServer, subscription]) shutdown.add(resource);
   shutdown.add(
     startJobs(log, [
       { name: 'reload certificates', intervalMs: CERTIFICATE_POLL_MS, run: reloadCertificates },

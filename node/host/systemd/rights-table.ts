@@ -108,7 +108,7 @@ function commonPermissions(layout: Layout): FolderPermissions[] {
       path: layout.trace,
       write: [],
       creators: ['receive', 'protect', 'send', 'web'],
-      read: ['web', 'peer'],
+      read: ['web'],
       useFiles: ['web'],
     },
     { path: runFolder(layout), write: [], traverse: ALL_PROCESSES, skipBackup: true },
@@ -182,6 +182,7 @@ function processFolderPermissions(layout: Layout): FolderPermissions[] {
       return { path: join(layout.serverCertificates, server), write: ['web'], read: [server, 'protect'] };
     }),
     { path: layout.traceReplicas, write: ['peer', 'web'] },
+    { path: layout.historyCopies, write: ['web'], read: ['protect'] },
     { path: layout.conversations, write: ['protect', 'peer'], read: ['web'] },
     { path: layout.mailbox, write: ['mailbox'], read: ['protect', 'web'] },
     ...[dirname(layout.portalReady), layout.portalIncoming, layout.portalReady, layout.portalSpare].map(

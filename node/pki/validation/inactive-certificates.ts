@@ -14,6 +14,7 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 
 export const INACTIVE_MAX = 5_000;
 export const PER_CHAIN_MAX = 2_000; // So that one CA cannot fill the file.
@@ -22,7 +23,7 @@ const TOTAL_CHARS_MAX = 30_000_000;
 const EVICTION_GRACE_MS = 14 * DAY_MS; // Time enough to review a pending CA.
 const UNUSED_TTL_MS = 90 * DAY_MS; // As long as a pending CA is listed.
 
-const entrySchema = z.object({
+export const inactiveCertificateSchema = z.object({
   address: z.string(),
   sha256: z.string(),
   /** The certificate to encrypt to. All certificates are DER in base64url. */
@@ -43,11 +44,11 @@ const entrySchema = z.object({
   reason: z.string(),
   lastAtMs: z.number(),
 });
-export type InactiveCertificate = z.infer<typeof entrySchema>;
+export type InactiveCertificate = z.infer<typeof inactiveCertificateSchema>;
 
-const fileSchema = z.object({ v: z.literal(1), certificates: z.array(entrySchema) });
+const fileSchema = z.object({ v: z.literal(1), certificates: z.array(inactiveCertificateSchema) });
 
-export const inactiveSummarySchema = entrySchema.pick({ sha256: true, lastAtMs: true });
+export const inactiveSummarySchema = inactiveCertificateSchema.pick({ sha256: true, lastAtMs: true });
 
 type FileLayout = Pick<Layout, 'inactiveCertificates'>;
 
@@ -118,7 +119,7 @@ export class InactiveCertificates {
     if (!this.#isChanged) return;
     const path = this.#layout.inactiveCertificates;
     mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
-    replaceFile(path, JSON.stringify({ v: 1, certificates: this.all() }), FILE_MODE);
+    replaceFile(path, formatInactiveCertificates(this.all()), FILE_MODE);
     this.#isChanged = false;
   }
 
@@ -157,8 +158,18 @@ const createSlot = (entry: InactiveCertificate): Slot => ({
   chars: JSON.stringify(entry).length,
 });
 
-export const isOutdated = ({ notAfterMs, lastAtMs }: InactiveCertificate, nowMs: number): boolean =>
-  notAfterMs < nowMs || lastAtMs < nowMs - UNUSED_TTL_MS;
+/** Whether the certificate has expired or is unused, or its address has been erased. */
+export const isObsolete = (
+  { address, notAfterMs, lastAtMs }: InactiveCertificate,
+  erasures: Pick<ReadModels['erasures'], 'findLatest'>,
+  nowMs: number,
+): boolean =>
+  notAfterMs < nowMs ||
+  lastAtMs < nowMs - UNUSED_TTL_MS ||
+  (erasures.findLatest(addressKey(address))?.atMs ?? 0) >= lastAtMs;
+
+export const formatInactiveCertificates = (certificates: readonly InactiveCertificate[]): string =>
+  JSON.stringify({ v: 1, certificates });
 
 /** For other processes. `address` must be an `addressKey`. */
 export const readInactiveSummaries = (
@@ -170,7 +181,7 @@ export const readInactiveSummaries = (
     .map(({ sha256, lastAtMs }) => ({ sha256, lastAtMs }));
 
 /** Returns an empty list if the file is missing or unreadable. */
-function readInactiveCertificates({ inactiveCertificates }: FileLayout): InactiveCertificate[] {
+export function readInactiveCertificates({ inactiveCertificates }: FileLayout): InactiveCertificate[] {
   try {
     return fileSchema.parse(JSON.parse(readFileSync(inactiveCertificates, 'utf8'))).certificates;
   } catch {

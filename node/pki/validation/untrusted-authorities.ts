@@ -61,7 +61,7 @@ export function trackUntrustedCas(layout: Pick<Layout, 'seenCas'>, nowMs: () => 
     const path = layout.seenCas;
     try {
       mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
-      replaceFile(path, JSON.stringify({ v: 1, authorities: [...seen.values()] }), FILE_MODE);
+      replaceFile(path, formatSeenCas([...seen.values()]), FILE_MODE);
     } catch {
       // For example, a full disk. Mail keeps flowing, and the next such message retries the write.
     }
@@ -86,12 +86,10 @@ export function trackUntrustedCas(layout: Pick<Layout, 'seenCas'>, nowMs: () => 
     },
     prune(isErased) {
       for (const entry of seen.values()) {
-        const addresses = entry.addresses.filter((address) => !isErased(address, entry.firstAtMs));
-        const isUnused = entry.lastAtMs < nowMs() - UNUSED_TTL_MS;
-        if (!isUnused && addresses.length === entry.addresses.length) continue;
-        // A CA that has no other signer may be the user's own.
-        if (isUnused || addresses.length === 0) seen.delete(entry.sha256);
-        else seen.set(entry.sha256, { ...entry, addresses });
+        const pruned = pruneSeenCa(entry, isErased, nowMs());
+        if (pruned === entry) continue;
+        if (pruned === null) seen.delete(entry.sha256);
+        else seen.set(entry.sha256, pruned);
         writeTimer ??= setTimeout(write, WRITE_DELAY_MS);
       }
     },
@@ -101,6 +99,22 @@ export function trackUntrustedCas(layout: Pick<Layout, 'seenCas'>, nowMs: () => 
       write();
     },
   };
+}
+
+export const formatSeenCas = (authorities: readonly SeenCa[]): string =>
+  JSON.stringify({ v: 1, authorities });
+
+/** Returns the same entry, the entry without its erased addresses, or null if it must be removed. */
+export function pruneSeenCa(
+  entry: SeenCa,
+  isErased: (address: string, sinceMs: number) => boolean,
+  nowMs: number,
+): SeenCa | null {
+  if (entry.lastAtMs < nowMs - UNUSED_TTL_MS) return null;
+  const addresses = entry.addresses.filter((address) => !isErased(address, entry.firstAtMs));
+  if (addresses.length === entry.addresses.length) return entry;
+  // A CA that has no other signer may be the user's own.
+  return addresses.length === 0 ? null : { ...entry, addresses };
 }
 
 function recordUse(

@@ -171,7 +171,7 @@ function buildPaths(root: string) {
     tlsReported: path('queue', 'tls-reported.json'),
     /** The queue's private key. Only `send`. */
     send: path('send'),
-    /** Trace journals in JSON Lines, one per process. Read by `web` and `peer`. */
+    /** Trace journals in JSON Lines, one per process. Read by `web`. */
     trace: path('trace'),
     /** The sealed inputs of each decision (node/storage/decisions/). Written by `protect`, read by `web`. */
     decisions: path('decisions', 'records'),
@@ -185,6 +185,10 @@ function buildPaths(root: string) {
     traceIndex: path('web', 'trace-index'),
     traceReplicaIndexes: path('web', 'trace-copies'),
     reportCounts: path('web', 'report-counts'),
+    reportCountCopies: path('web', 'report-copies'),
+    /** The node ids under which this gateway's history is known, and how far each copy of another's reaches. */
+    historyOrigin: path('web', 'history-origin.json'),
+    historyCopyStates: path('web', 'history-copies'),
     flowCounts: path('web', 'flow.json'),
     /** The cluster's incidents, and what this gateway has observed of them. */
     incidents: path('web', 'incidents.json'),
@@ -243,7 +247,9 @@ function buildPaths(root: string) {
     shadowCounts: path('shadow', 'counts.json'),
     /** Deliveries that another gateway may have repeated. Only `peer`. */
     shadowDeliveries: path('shadow', 'deliveries.jsonl'),
-    /** Copies of other gateways' traces, one folder per gateway. Written by `peer`, read by `web`. */
+    /** Copies of other gateways' decision records and pending CAs, one folder per gateway. Written by `web`, read by `protect`. */
+    historyCopies: path('history'),
+    /** The trace journals that gateways of release 0.3.0 push, one folder per gateway. Written by `peer`, read by `web`. */
     traceReplicas: path('trace-copies'),
     /** Demo mode only: the sample recipient's keys, and their public parts for `protect`. Written by `mailbox`. */
     mailbox: path('mailbox'),

@@ -22,7 +22,7 @@ const LENGTH_BYTES = 4;
 const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
-const FILE_NAME_PATTERN = /^(\d{13})-[0-9a-f]{8}\.sgd$/;
+export const RECORD_FILE_PATTERN = /^(\d{13})-[0-9a-f]{8}\.sgd$/;
 const COMPRESSION_LEVEL = 1; // Half the cost of level 6, and 10% larger.
 
 const deflate = promisify(deflateRaw) as (bytes: Uint8Array, options: object) => Promise<Buffer>;
@@ -71,7 +71,7 @@ export function listRecordFiles(folder: string): RecordFile[] {
   return listNames(folder)
     .sort()
     .flatMap((name) => {
-      const startTime = FILE_NAME_PATTERN.exec(name)?.[1];
+      const startTime = RECORD_FILE_PATTERN.exec(name)?.[1];
       return startTime === undefined ? [] : [{ path: join(folder, name), startMs: Number(startTime) }];
     });
 }

@@ -18,7 +18,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { listRecordFiles, newRecordFileName, RecordSealer } from './record-file.ts';
+import { listRecordFiles, newRecordFileName, type RecordFile, RecordSealer } from './record-file.ts';
 
 const BATCH_MS = 100; // Batches concurrent records without a delay that an operator would notice.
 const BATCH_CHARS_MAX = 1024 * 1024;
@@ -162,10 +162,15 @@ function prune(folder: string, totalBytesMax: number): void {
   }
 }
 
-/** Deletes the files in which every record is older than `beforeMs`. */
+/** Whether every record that the file has, or will have, is older than `beforeMs`. */
+export const endsBefore = ({ startMs }: Pick<RecordFile, 'startMs'>, beforeMs: number): boolean =>
+  startMs + FILE_SPAN_MS < beforeMs;
+
+/** Deletes the files in which every record is older than `beforeMs`, and those beyond the size limit. */
 export function expireRecords(folder: string, beforeMs: number): void {
-  for (const { path, startMs } of listRecordFiles(folder))
-    if (startMs + FILE_SPAN_MS < beforeMs) rmSync(path, { force: true });
+  for (const file of listRecordFiles(folder))
+    if (endsBefore(file, beforeMs)) rmSync(file.path, { force: true });
+  prune(folder, TOTAL_BYTES_MAX);
 }
 
 /**

@@ -19,6 +19,7 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { useForm } from '#ui/components/use-form.ts';
+import { HistoryLossNotice } from './history-copies.tsx';
 import { StepList } from './operation-progress.tsx';
 import { ReplacementDialog } from './replacement-dialog.tsx';
 import { SwitchoverDialog } from './switchover.tsx';
@@ -135,8 +136,9 @@ interface ReplaceDialogProps {
 }
 
 /** Shows the steps for replacing a member and asks for confirmation. */
-function ReplaceDialog({ member: { node, name }, onClose, onStarted }: ReplaceDialogProps) {
+function ReplaceDialog({ member, onClose, onStarted }: ReplaceDialogProps) {
   const { t } = useTranslation();
+  const { node, name, alive } = member;
   const plan = useQuery(trpc.cluster.replacePlan.queryOptions({ member: node }));
   return (
     <ReasonDialog
@@ -156,6 +158,7 @@ function ReplaceDialog({ member: { node, name }, onClose, onStarted }: ReplaceDi
           <>
             <StepList steps={steps.map((step) => t(`cluster.replace.step.${step}`, { name, spare }))} />
             <BodyText>{t('cluster.replace.later')}</BodyText>
+            <HistoryLossNotice member={member} isDrained={alive === true} />
           </>
         )}
       </QueryResult>
@@ -305,6 +308,7 @@ function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProp
     >
       <Stack gap="sm">
         <StepList steps={steps.map((step) => t(`cluster.remove.step.${step}`, { name }))} />
+        <HistoryLossNotice member={member} isDrained={shouldDrain} />
         {isOnline && <Checkbox label={t('cluster.remove.withoutDrain')} {...form.checkbox('withoutDrain')} />}
         {canShrinkToPair && <Checkbox label={t('cluster.remove.toPair')} {...form.checkbox('toPair')} />}
       </Stack>
@@ -322,6 +326,7 @@ function removalSteps(
   const messagesStep = shouldDrain ? 'drain' : undrainedStep;
   return [
     ...(isGateway ? [messagesStep] : []),
+    ...(shouldDrain ? ['history'] : []),
     isExternal ? 'external' : 'out',
     ...(isGateway ? ['key', 'tls'] : []),
     ...(isSelf ? ['self'] : []),

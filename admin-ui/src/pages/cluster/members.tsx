@@ -23,6 +23,7 @@ import { useAction } from '#ui/components/use-action.ts';
 import { AlertList } from '#ui/pages/system/alerts/alert-text.tsx';
 import type { ClusterDialog } from './cluster-dialogs.tsx';
 import { CONDITION_TONES, offlineNames } from './cluster-state.tsx';
+import { HistoryCard } from './history-copies.tsx';
 import { type MemberAction, MemberMenu, memberColumns } from './member-row.tsx';
 import { DrainProgress } from './operation-progress.tsx';
 import { ReplacementNotice } from './replacement-dialog.tsx';
@@ -129,6 +130,7 @@ export function Members({ status, onOpen }: MembersProps) {
         }}
       />
       <CopiesCard />
+      <HistoryCard />
       <ClusterDetails status={status} />
     </Stack>
   );

@@ -22,6 +22,7 @@ import {
   type Values,
 } from '../core/command.ts';
 import { createProgressReporter, flatten, indent, type Lines, plural } from '../core/output.ts';
+import { historyLossWarnings, historySteps } from './cluster-history.ts';
 import { fetchHsmKeys } from './master-key.ts';
 
 type Status = Output<'cluster.status'>;
@@ -82,10 +83,11 @@ export const membershipCommands: Commands = {
     options: replaceOptions,
     async run({ api, print }, { member, withoutDrain, cancel, dryRun, reason }) {
       const status = await api.cluster.status.query();
-      const warnings = unreplicatedMailWarnings(status, member, withoutDrain);
+      const history = await describeHistory(api, findMember(status, member), withoutDrain);
+      const warnings = [...unreplicatedMailWarnings(status, member, withoutDrain), ...history.warnings];
       if (dryRun) {
         const plan = await api.cluster.replacePlan.query({ member });
-        const steps = replacementSteps(plan);
+        const steps = flatten([history.steps, replacementSteps(plan)]);
         return print({ member: plan.node, steps, warnings }, steps, warnings);
       }
       requireOption(reason, 'reason');
@@ -151,8 +153,12 @@ async function removeMember(
   const status = await api.cluster.status.query();
   const member = getMember(status, nameOrId ?? status.self);
   const { node } = member;
-  const steps = flatten([removalSteps(member, status, withoutDrain), await hsmKeyWarning(api, member)]);
-  const warnings = unreplicatedMailWarnings(status, node, withoutDrain);
+  const history = await describeHistory(api, member, withoutDrain);
+  const steps = flatten([
+    removalSteps(member, status, withoutDrain, history.steps),
+    await hsmKeyWarning(api, member),
+  ]);
+  const warnings = [...unreplicatedMailWarnings(status, node, withoutDrain), ...history.warnings];
   if (dryRun) return print({ member: node, steps, warnings }, steps, warnings);
   requireOption(reason, 'reason');
   if (cancel) return cancelDeparture(context, member, reason);
@@ -171,18 +177,35 @@ async function removeMember(
   );
 }
 
+async function describeHistory(
+  api: Api,
+  member: Member | undefined,
+  withoutDrain: boolean,
+): Promise<{ steps: Lines; warnings: string[] }> {
+  if (!member || member.role === 'witness') return { steps: [], warnings: [] };
+  const history = await api.cluster.history.query();
+  const removal = { ...member, isDrained: (member.alive === true || member.isSelf) && !withoutDrain };
+  return { steps: historySteps(history, removal), warnings: historyLossWarnings(history, removal) };
+}
+
 function removalSteps(
   { name, node, role, alive, isSelf }: Member,
-  { external }: Status,
+  { external, members }: Status,
   withoutDrain: boolean,
+  history: Lines,
 ): Lines {
+  const remaining = members.filter((other) => other.role !== 'witness' && other.node !== node);
   const isGateway = role !== 'witness';
   return [
     isGateway &&
       (alive === true || isSelf) &&
       !withoutDrain &&
       `${name} stops accepting mail and moves its messages to the others`,
+    history,
     `${name} (${node}, ${role}) is removed, and can never rejoin under this ID`,
+    isGateway &&
+      remaining.length === 1 &&
+      `all history then has only one copy, on ${remaining[0]!.name}, until another gateway joins`,
     external === ''
       ? 'its vote and its etcd user are removed; no gateway talks to it'
       : 'no gateway talks to it; remove its user from the external etcd yourself',
@@ -253,7 +276,7 @@ async function followDeparture(api: Api, target: Target): Promise<void> {
     const drain = await fetchDrain(api, target);
     report(
       drain
-        ? describeDrain(name, drain)
+        ? describeDrain(name, drain, departure.aim === 'out')
         : `${name} is not responding: it continues when it is back; if it is permanently lost: sealgate cluster remove ${name}`,
     );
     if (departure.aim === 'empty' && drain?.draining && drain.left === 0) return;
@@ -283,9 +306,11 @@ const describeDrain = (
     held,
     handedOver,
     waitsFor: blockedBy,
+    draining,
   }: Output<'cluster.draining'>,
+  isLeaving: boolean,
 ): string =>
-  `${name}: ${remaining} messages left (${processing} being processed, ${queued} in the queue, ${held} quarantined), ${handedOver} handed over${blockedBy && `; ${blockedBy}`}`;
+  `${name}: ${remaining} messages left (${processing} being processed, ${queued} in the queue, ${held} quarantined), ${handedOver} handed over${blockedBy && `; ${blockedBy}`}${isLeaving && draining && remaining === 0 ? '; the others are copying its history' : ''}`;
 
 function replacementSteps({ steps, node, name, spare: successor }: Output<'cluster.replacePlan'>): string[] {
   const texts = {
@@ -347,7 +372,7 @@ async function describeRemoval(api: Api, status: Status, target: Target): Promis
     return `${target.name} can be removed once ${departure.name} has been drained and removed, or accepts mail again`;
   const drain = await fetchDrain(api, target);
   return drain
-    ? describeDrain(target.name, drain)
+    ? describeDrain(target.name, drain, true)
     : `${target.name} is not responding: it is removed after a minute`;
 }
 

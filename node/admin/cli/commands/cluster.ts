@@ -32,6 +32,7 @@ import { addressCommands } from './cluster-address.ts';
 import { divergedCommands } from './cluster-diverged.ts';
 import { drillCommand } from './cluster-drill.ts';
 import { endpointCommands } from './cluster-endpoints.ts';
+import { formatHistory, hasHistoryProblem } from './cluster-history.ts';
 import {
   describeDeparture,
   describeReplacement,
@@ -64,11 +65,14 @@ export const commands: Commands = {
       const status = await api.cluster.status.query().catch((error) => showWitnessStatus(context, error));
       if (typeof status === 'boolean') return status;
       const isMember = status.mode !== 'single';
+      const history = isMember ? await api.cluster.history.query() : null;
       const alerts = isMember ? (await api.status.overview.query()).clusterAlarms : [];
       print(
-        { ...status, alarms: alerts },
+        { ...status, alarms: alerts, history },
         isMember ? formatStatus(status, alerts) : 'this gateway is not in a cluster',
+        history && formatHistory(history),
       );
+      if (history && hasHistoryProblem(history)) return false;
       return (
         status.writable && [alerts, status.warnings, status.divergences].every(({ length }) => length === 0)
       );

@@ -1,4 +1,5 @@
 /** ClusterAdministration of a cluster member. */
+
 import { createHash } from 'node:crypto';
 import type { LocalLog } from '#consensus/local-log.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
@@ -18,8 +19,12 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { requestHistoryHandover } from './history-handover.ts';
 import { type DetailsPorts, loadMemberDetails } from './member-details.ts';
 import type { Reconciler } from './reconciler.ts';
+
+/** A drained gateway still records rejected connections, so a copy of its history is never quite up to date. */
+const HISTORY_LAG_MS = 10_000;
 
 export interface MemberAdministrationPorts extends DetailsPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
@@ -82,6 +87,12 @@ async function removeMember(
     const state = await requestDrain(client, member.node);
     if (state === null || !isDrained(state))
       throw new ClusterError('mail-under-way', notDrainedMessage(member.name, state));
+    const handover = await requestHistoryHandover(client, member.node, meta.atMs - HISTORY_LAG_MS);
+    if (handover?.isDone === false)
+      throw new ClusterError(
+        'mail-under-way',
+        `${member.name} has history that no other gateway has copied yet.`,
+      );
   }
   const command = { type: 'RemoveMember', node: member.node, toPair, at: meta.atMs } as const;
   const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);

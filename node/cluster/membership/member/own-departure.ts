@@ -1,10 +1,11 @@
 /**
  * Supervises this gateway's departure from the cluster (domain/cluster/departure.ts). The `peer` process notices the
- * departure itself and hands over the messages (node/cluster/shadow/owner/drain.ts). Once drained, the gateway removes itself
- * like any other member. If the drain stalls, it aborts and accepts mail again.
+ * departure itself and hands over the messages (node/cluster/shadow/owner/drain.ts). Once drained, and once the others
+ * have its history, the gateway removes itself like any other member. If either stalls, it aborts and accepts mail again.
  *
  * All state is in the log and on disk, so a restart resumes the departure with a fresh one-minute timeout.
  */
+
 import { randomUUID } from 'node:crypto';
 import { CLUSTER_STREAM, type Cluster, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterCommand } from '#domain/cluster/cluster-messages.ts';
@@ -14,8 +15,11 @@ import { type DrainState, isDrained } from '#node/cluster/shadow/protocol/drain-
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type Execution, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { HandoverState } from './history-handover.ts';
 
 const STALL_TIMEOUT_MS = 60_000; // Longer than a first delivery attempt to a responsive server, and longer than recreating a copy.
+const HISTORY_STALL =
+  'no other gateway has copied its history for a minute; one must be running this release and have enough disk space';
 
 export interface OwnDeparturePorts {
   /** This gateway's node id. */
@@ -24,6 +28,8 @@ export interface OwnDeparturePorts {
   readonly log: Log;
   /** Drain progress; null if `peer` does not respond. */
   getDrainState(): Promise<DrainState | null>;
+  /** Null if `web` does not respond. */
+  getHistoryHandover(sinceMs: number): Promise<HandoverState | null>;
   nowMs(): number;
 }
 
@@ -34,6 +40,8 @@ export class OwnDeparture {
   /** Messages left at the last poll. Any change counts as progress. */
   #messagesLeft = Number.POSITIVE_INFINITY;
   #progressAtMs = 0;
+  /** The wait for the others to copy the history; null until the gateway is drained. */
+  #handover: { readonly sinceMs: number; progress: number | null; progressAtMs: number } | null = null;
 
   constructor(ports: OwnDeparturePorts) {
     this.#ports = ports;
@@ -44,12 +52,14 @@ export class OwnDeparture {
     const { node, getDrainState } = this.#ports;
     if (departure?.node !== node || departure.givenUp !== '') return;
     if (departure.at !== this.#departureStartedAt) this.#recordProgress(Number.POSITIVE_INFINITY);
-    this.#departureStartedAt = departure.at;
     const state = await getDrainState();
+    if (departure.at !== this.#departureStartedAt || state === null || !isDrained(state))
+      this.#handover = null;
+    this.#departureStartedAt = departure.at;
     if (state === null || !state.draining) return this.#recordProgress(Number.POSITIVE_INFINITY);
     if (isDrained(state)) {
       this.#recordProgress(Number.POSITIVE_INFINITY); // It may still adopt messages from a gateway that fails now.
-      if (departure.aim === 'out') await this.#leave(departure);
+      if (departure.aim === 'out') await this.#leaveAfterHandover(departure);
       return;
     }
     if (state.left !== this.#messagesLeft) this.#recordProgress(state.left);
@@ -60,6 +70,20 @@ export class OwnDeparture {
   #recordProgress(left: number): void {
     this.#messagesLeft = left;
     this.#progressAtMs = this.#ports.nowMs();
+  }
+
+  async #leaveAfterHandover(departure: Departure): Promise<void> {
+    const { getHistoryHandover, nowMs } = this.#ports;
+    this.#handover ??= { sinceMs: Date.now(), progress: null, progressAtMs: nowMs() };
+    const handover = this.#handover;
+    const state = await getHistoryHandover(handover.sinceMs);
+    if (state?.isDone) return this.#leave(departure);
+    if (state !== null && state.progress !== handover.progress) {
+      handover.progress = state.progress;
+      handover.progressAtMs = nowMs();
+    } else if (nowMs() - handover.progressAtMs > STALL_TIMEOUT_MS) {
+      await this.#abort(departure, HISTORY_STALL);
+    }
   }
 
   async #leave({ node, at: startedAt }: Departure): Promise<void> {

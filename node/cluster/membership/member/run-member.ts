@@ -50,6 +50,7 @@ import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { ExternalEtcdJobs } from './external-etcd-jobs.ts';
+import { requestHistoryHandover } from './history-handover.ts';
 import { createMemberAdministration } from './member-administration.ts';
 import { MemberCluster } from './member-cluster.ts';
 import { assertAdmittedKey, createPeerLog, openLocalLog, waitForPosition } from './member-log.ts';
@@ -171,6 +172,7 @@ export async function runMember(options: RunMemberOptions): Promise<OpenedLedger
         (error: Error) => error.message,
       ),
     getDrainState: () => requestDrain(client, file.node),
+    getHistoryHandover: (sinceMs) => requestHistoryHandover(client, file.node, sinceMs),
     observeCluster: async () =>
       toObservedCluster(await cluster.view(), log.status(), await administration.details()),
   });

@@ -5,7 +5,6 @@
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { addressKey } from '#domain/formats/address/address.ts';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
@@ -13,11 +12,12 @@ import type { SignerAnnouncement } from '#node/mail/protect/pipeline/contracts/d
 import {
   type InactiveCertificate,
   InactiveCertificates,
-  isOutdated,
+  isObsolete,
 } from '#node/pki/validation/inactive-certificates.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { ProtectContext } from '../context/context.ts';
+import { CopiedCertificates } from './copied-certificates.ts';
 import { type CapabilityLearner, toStoredCapabilities } from './learn-capabilities.ts';
 import { importReason } from './pending-keys.ts';
 import { type ImportPathPorts, importPath } from './store-certificate.ts';
@@ -26,7 +26,7 @@ const POLL_MS = 1000;
 const CHECKS_PER_TICK = 20; // Each verifies a few signatures on the main thread.
 
 interface ActivationPorts extends ImportPathPorts, Pick<ProtectContext, 'log'> {
-  readonly layout: Pick<ProtectContext['layout'], 'inactiveCertificates'>;
+  readonly layout: Pick<ProtectContext['layout'], 'inactiveCertificates' | 'historyCopies'>;
   readonly validator: Pick<CertificateValidator, 'revision' | 'findKnownPath'>;
   readonly learnCapabilities: CapabilityLearner;
 }
@@ -43,13 +43,12 @@ export interface CertificateActivation {
 export function createCertificateActivation(ports: ActivationPorts): CertificateActivation {
   const { models, validator, nowMs, log } = ports;
   const inactive = new InactiveCertificates(ports.layout);
+  const copied = new CopiedCertificates(ports.layout);
   /** The last check of each entry, and the state of the CAs that it was made for. */
   const checks = new WeakMap<InactiveCertificate, { revision: string; done: Promise<void> }>();
   let savedAtMs = 0;
 
-  const isObsolete = (entry: InactiveCertificate): boolean =>
-    isOutdated(entry, nowMs()) ||
-    (models.erasures.findLatest(addressKey(entry.address))?.atMs ?? 0) >= entry.lastAtMs;
+  const isUnusable = (entry: InactiveCertificate): boolean => isObsolete(entry, models.erasures, nowMs());
 
   /** The sender has since moved to another certificate, so this one would only cause a conflict. */
   const isSuperseded = ({ address, sha256, lastAtMs }: InactiveCertificate): boolean =>
@@ -70,7 +69,7 @@ export function createCertificateActivation(ports: ActivationPorts): Certificate
     const issuers = entry.issuers.map(fromBase64Url);
     const path = validator.findKnownPath(fromBase64Url(entry.certificate), issuers, 'encrypt');
     if (path === null) return;
-    if (isObsolete(entry) || isSuperseded(entry)) return inactive.remove(entry);
+    if (isUnusable(entry) || isSuperseded(entry)) return inactive.remove(entry);
     if (!(await importPath(ports, path, `${entry.reason}; its CA is now trusted`)))
       throw Object.assign(new Error('the event log is not writable'), { code: 'unavailable' });
     const [signer] =
@@ -100,14 +99,16 @@ export function createCertificateActivation(ports: ActivationPorts): Certificate
 
   async function run(signal: AbortSignal): Promise<void> {
     const entries = inactive.all();
-    for (const entry of entries.filter(isObsolete)) inactive.remove(entry);
+    for (const entry of entries.filter(isUnusable)) inactive.remove(entry);
     // Wait one millisecond per entry between writes: five seconds when the file is full.
     if (Math.abs(nowMs() - savedAtMs) >= entries.length) {
       savedAtMs = nowMs();
       save();
     }
     const { revision } = validator;
-    for (const [index, entry] of entries.filter((item) => !isChecked(item, revision)).entries()) {
+    copied.refresh();
+    const unchecked = [...entries, ...copied.all()].filter((entry) => !isChecked(entry, revision));
+    for (const [index, entry] of unchecked.entries()) {
       if (signal.aborted) return;
       if (index % CHECKS_PER_TICK === 0) await nextTurn();
       await check(entry);
@@ -130,7 +131,8 @@ export function createCertificateActivation(ports: ActivationPorts): Certificate
     },
     async activateFor(addresses) {
       for (const name of addresses.flatMap((address) => models.keyAssignments.listAddressVariants(address)))
-        for (const entry of inactive.findByAddress(name)) await check(entry);
+        for (const entry of [...inactive.findByAddress(name), ...copied.findByAddress(name)])
+          await check(entry);
     },
     job: { name: 'activate certificates', intervalMs: POLL_MS, run },
     stop: save,

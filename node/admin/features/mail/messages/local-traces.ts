@@ -12,15 +12,15 @@ import { readInactiveSummaries } from '#node/pki/validation/inactive-certificate
 import { readSeenCas } from '#node/pki/validation/untrusted-authorities.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { copyLayout, ORIGIN_PATTERN } from '#node/storage/history/copy-layout.ts';
+import { NO_ROWS, type RowStore } from '#node/storage/trace/change-log.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import type { IsInternalAddress } from './flow-counts.ts';
 import { type MailFlowCounters, openFlowTally } from './flow-tally.ts';
 import { openTraceIndex, type TraceFolders, type TraceIndex } from './trace-index.ts';
 import type { TraceQuery, TraceResponse, TraceResponseSource } from './trace-query.ts';
 
-const NODE_ID_PATTERN = /^[a-z0-9-]{1,80}$/;
-
-export interface LocalTraces {
+export interface LocalTraces extends RowStore {
   /** Counts only this gateway's own messages. */
   readonly flow: MailFlowCounters;
   handleQuery(query: TraceQuery): Promise<TraceResponse>;
@@ -36,6 +36,7 @@ export async function openLocalTraces(
   log: Log,
   records: LocalRecords,
   isInternalAddress: IsInternalAddress,
+  currentNode: (origin: string) => string = (origin) => origin,
 ): Promise<LocalTraces> {
   const flow = openFlowTally(layout, log, isInternalAddress);
   const folders = { journals: layout.trace, index: layout.traceIndex };
@@ -53,11 +54,15 @@ export async function openLocalTraces(
   async function syncReplicaIndexes(): Promise<[string, TraceIndex][]> {
     if (isClosed) throw new Error('the traces are closed');
     for (const owner of [layout.traceReplicas, layout.traceReplicaIndexes].flatMap(listFileNames))
-      if (NODE_ID_PATTERN.test(owner) && !replicaIndexes.has(owner) && owner !== removingOwner)
+      if (ORIGIN_PATTERN.test(owner) && !replicaIndexes.has(owner) && owner !== removingOwner)
         replicaIndexes.set(owner, openTraceIndex(replicaFolders(owner), log, isInternalAddress));
     return Promise.all(
       [...replicaIndexes].map(async ([owner, index]): Promise<[string, TraceIndex]> => [owner, await index]),
     );
+  }
+
+  async function findIndex(origin: string | null): Promise<TraceIndex | undefined> {
+    return origin === null ? ownIndex : new Map(await syncReplicaIndexes()).get(origin);
   }
 
   /** Deletes the whole replica once it is empty and its gateway has been inactive for the retention period. */
@@ -79,14 +84,26 @@ export async function openLocalTraces(
     flow,
     async handleQuery(query) {
       if (query.ask === 'flow') return localResponse({ flow: await flow.steps(query) });
-      if (query.ask === 'authorities') return localResponse({ authorities: readSeenCas(layout) });
+      if (query.ask === 'find' || query.ask === 'parts') {
+        const replicas = (await syncReplicaIndexes()).map(([owner, index]) =>
+          queryIndex(currentNode(owner), index, query),
+        );
+        return { sources: await Promise.all([queryIndex(null, ownIndex, query), ...replicas]) };
+      }
+      const { origin = null } = query;
+      const files = origin === null ? layout : copyLayout(layout, origin);
+      if (query.ask === 'authorities') return localResponse({ authorities: readSeenCas(files) });
       if (query.ask === 'inactive')
-        return localResponse({ inactive: readInactiveSummaries(layout, query.address) });
+        return localResponse({ inactive: readInactiveSummaries(files, query.address) });
       if (query.ask === 'decisions') return localResponse({ records: await records.find(query) });
       if (query.ask === 'try-draft') return localResponse({ tried: await records.testDraft(query) });
-      if (query.ask === 'rule-hits') return localResponse(await ownIndex.ruleHits(query.sinceMs));
-      const sources = [[null, ownIndex] as const, ...(await syncReplicaIndexes())];
-      return { sources: await Promise.all(sources.map(([owner, index]) => queryIndex(owner, index, query))) };
+      return localResponse((await (await findIndex(origin))?.ruleHits(query.sinceMs)) ?? { hits: [] });
+    },
+    readRows: async (origin, cursor) => (await findIndex(origin))?.readRows(cursor) ?? NO_ROWS,
+    async writeRows(origin, rows) {
+      if (!isClosed && !replicaIndexes.has(origin))
+        replicaIndexes.set(origin, openTraceIndex(replicaFolders(origin), log, isInternalAddress));
+      await (await findIndex(origin))!.writeRows(rows);
     },
     async scrub(scrubber) {
       await ownIndex.scrub(scrubber);

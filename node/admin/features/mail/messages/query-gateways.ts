@@ -1,6 +1,7 @@
 /** Trace queries between gateways: sending one to all of them, and serving those of the others. */
 
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
+import { type ListHistoryCopies, readMissingHistories } from '#node/admin/server/api/history-copies.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import type { WebPort } from '#node/cluster/peer/web-routes.ts';
@@ -34,6 +35,34 @@ export function createGatewayQuerier(
       ...response,
     }));
     return [await localResponse, ...remoteResponses];
+  };
+}
+
+/**
+ * Adds a response for each gateway that is unreachable or no longer a member, read from one copy of its history. An
+ * unreachable gateway also keeps its empty response, because it may have more.
+ */
+export function withHistoryCopies(
+  queryGateways: QueryGateways,
+  local: Pick<LocalTraces, 'handleQuery'>,
+  peerClient: Pick<PeerProxyClient, 'trace'>,
+  listCopies: ListHistoryCopies,
+): QueryGateways {
+  return async (query, timeoutMs) => {
+    if (query.ask === 'find' || query.ask === 'parts' || query.ask === 'flow')
+      return queryGateways(query, timeoutMs);
+    const [responses, copies] = await Promise.all([queryGateways(query, timeoutMs), listCopies()]);
+    const responding = responses.flatMap(({ node, sources }) => (sources === null ? [] : node));
+    const copied = await readMissingHistories(copies, responding, async ({ holder, origin }) =>
+      holder === null
+        ? (await local.handleQuery({ ...query, origin })).sources
+        : parseSources(await peerClient.trace(holder, JSON.stringify({ ...query, origin }), timeoutMs)),
+    );
+    const copiedResponses = copied.map(({ copy, result: sources }) => {
+      const node = copy.nodes.at(-1)!;
+      return { node, name: responses.find((response) => response.node === node)?.name ?? node, sources };
+    });
+    return [...responses, ...copiedResponses];
   };
 }
 

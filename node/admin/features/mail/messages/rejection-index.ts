@@ -5,6 +5,7 @@
  * them in time order.
  */
 
+import { createChangeRow, type Row } from '#node/storage/trace/change-log.ts';
 import { recordDeletion } from '#node/storage/trace/history-database.ts';
 import { readNewLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
 import { extractTimeMs, formatTimeKey } from './build-trace.ts';
@@ -32,9 +33,13 @@ export interface RejectionMatches {
 export async function ingestRejections(store: Store, folder: string): Promise<void> {
   const from = JSON.parse((await store.get(CHECKPOINT)) ?? 'null') as TailCheckpoint | null;
   for (const { lines, checkpoint } of readNewLines(folder, 'receive', from)) {
+    const rows = lines
+      .flatMap((line) => readRejection(line) ?? [])
+      .map((rejection): Row => [PREFIX + rejectionKey(rejection), JSON.stringify(rejection)]);
+    const keys = rows.map(([key]) => key);
+    if (keys.length > 0) rows.push(await createChangeRow(store, keys));
     const batch = store.batch();
-    for (const rejection of lines.flatMap((line) => readRejection(line) ?? []))
-      batch.put(PREFIX + rejectionKey(rejection), JSON.stringify(rejection));
+    for (const [key, value] of rows) batch.put(key, value);
     await batch.put(CHECKPOINT, JSON.stringify(checkpoint)).write();
   }
 }

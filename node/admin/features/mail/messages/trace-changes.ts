@@ -6,7 +6,7 @@ import { withNotices, withRecords } from './trace-parts.ts';
 import type { Store } from './trace-postings.ts';
 import { type MessageRecords, NO_PARTS, type TraceRecord } from './trace-records.ts';
 
-interface Change {
+export interface Change {
   readonly previous: MessageRecords | null;
   readonly parts: MessageRecords;
 }

@@ -5,8 +5,8 @@
  * New lines are ingested periodically and before each query, so results are never older than the journals.
  *
  * Keys: `mail!<id>` → parts; `time!<time key>`; `term!<field>!<value>` NUL `<time key>` for each term of message-terms.ts;
- * `tail!<journal>` → checkpoint, written with or after the data it covers; and those of address-list.ts and
- * rejection-index.ts.
+ * `tail!<journal>` → checkpoint, written with or after the data it covers; and those of address-list.ts,
+ * rejection-index.ts and change-log.ts.
  */
 
 import { Lock } from '#domain/kernel/lock.ts';
@@ -14,13 +14,18 @@ import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { isSharedNoticeId } from '#node/storage/spool/spool-id.ts';
+import {
+  createChangeRow,
+  pruneChanges,
+  type Row,
+  type RowPage,
+  readRowPage,
+} from '#node/storage/trace/change-log.ts';
 import { createJournalExpirer } from '#node/storage/trace/expire-journals.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import { openHistoryDatabase, recordDeletion } from '#node/storage/trace/history-database.ts';
 import { JOURNALS } from '#node/storage/trace/journal.ts';
-import { addressKey } from './address-list.ts';
 import type { IsInternalAddress } from './flow-counts.ts';
-import { extractSearchTerms } from './message-terms.ts';
 import {
   ingestRejections,
   pruneRejections,
@@ -31,9 +36,16 @@ import { canFindRejections } from './rejections.ts';
 import { countRuleHits, listAdoptedSince, type RuleHitCount } from './rule-hits.ts';
 import { readTraceBatches } from './trace-batches.ts';
 import { computeChanges } from './trace-changes.ts';
-import { collectAddressKeys, indexKeys, storedIndexKeys, type Write, writeAll } from './trace-keys.ts';
+import { COPIED_TRACE_PREFIXES, writeCopiedRows } from './trace-copy.ts';
+import {
+  buildMessageWrites,
+  collectAddressKeys,
+  storedIndexKeys,
+  type Write,
+  writeAll,
+} from './trace-keys.ts';
 import { type Store, sortDirection } from './trace-postings.ts';
-import { type MessageRecords, type TraceRecord, withCopyZones } from './trace-records.ts';
+import { type MessageRecords, withCopyZones } from './trace-records.ts';
 import { expireMessages, withoutErased, withoutOrphanedTerms } from './trace-removal.ts';
 import { searchTraces, type TraceMatches, type TraceSearch } from './trace-search.ts';
 
@@ -54,6 +66,9 @@ export interface TraceIndex {
   /** The local records of these messages. Unknown messages are omitted. */
   parts(spoolIds: readonly string[]): Promise<readonly StoredParts[]>;
   ruleHits(sinceMs: number): Promise<{ hits: RuleHitCount[]; adopted: string[] }>;
+  readRows(cursor: string): Promise<RowPage>;
+  /** For a copy. Must not overlap with `scrub` or `expire`. */
+  writeRows(rows: readonly Row[]): Promise<void>;
   /** Removes erased addresses. The journals must be scrubbed first, and calls must not overlap. */
   scrub(scrubber: RecordScrubber): Promise<void>;
   /** Removes expired records from the index and its journals. Resolves to whether any remain. Must not overlap with `scrub`. */
@@ -107,6 +122,7 @@ export async function openTraceIndex(
       next = await writeLock.run(() => expireMessages(store, expiry, after));
     }
     await pruneRejections(store, expiry.beforeMs);
+    await pruneChanges(store, expiry.nowMs);
   }
 
   return {
@@ -122,6 +138,8 @@ export async function openTraceIndex(
         hits: await countRuleHits(store, sinceMs),
         adopted: await listAdoptedSince(store, sinceMs),
       })),
+    readRows: (cursor) => query((store) => readRowPage(store, COPIED_TRACE_PREFIXES, cursor)),
+    writeRows: (rows) => query((store) => writeLock.run(() => writeCopiedRows(store, rows))),
     async scrub(scrubber) {
       await database.use(catchUp); // The keys of another format would not be scrubbed.
       await database.rewrite(() => withoutErased(scrubber));
@@ -203,30 +221,15 @@ async function ingest(
   for (const { records, checkpoints } of readTraceBatches(folder, JOURNALS, from)) {
     closeSignal.throwIfAborted();
     const zoned = records.map((record) => withCopyZones(record, isInternalAddress));
-    const writes = await buildWrites(store, zoned);
+    const changes = await computeChanges(store, zoned);
+    const writes = buildMessageWrites(changes);
+    if (changes.size > 0) {
+      const changedKeys = [...changes.keys()].map((id) => `mail!${id}`);
+      const [key, value] = await createChangeRow(store, changedKeys);
+      writes.push({ type: 'put', key, value });
+    }
     for (const [journal, checkpoint] of Object.entries(checkpoints))
       writes.push({ type: 'put', key: `tail!${journal}`, value: JSON.stringify(checkpoint) });
     await writeAll(store, writes);
   }
-}
-
-async function buildWrites(store: Store, records: readonly TraceRecord[]): Promise<Write[]> {
-  const writes: Write[] = [];
-  const allTerms = new Set<string>();
-  for (const [id, { previous, parts }] of await computeChanges(store, records)) {
-    const terms = extractSearchTerms(parts);
-    let keys = indexKeys(parts, id, terms);
-    if (previous) {
-      const oldKeys = new Set(indexKeys(previous, id));
-      const newKeys = new Set(keys);
-      for (const key of oldKeys.difference(newKeys)) writes.push({ type: 'del', key });
-      keys = [...newKeys.difference(oldKeys)];
-    }
-    for (const key of keys) writes.push({ type: 'put', key, value: '' });
-    for (const term of terms) allTerms.add(term);
-    writes.push({ type: 'put', key: `mail!${id}`, value: JSON.stringify(parts) });
-  }
-  for (const key of [...allTerms].flatMap((term) => addressKey(term) ?? []))
-    writes.push({ type: 'put', key, value: '' });
-  return writes;
 }

@@ -1,7 +1,9 @@
 /** The keys under which the trace index finds a message, and how they are written. */
+
 import { addressKey } from './address-list.ts';
 import { toTimeKey } from './build-trace.ts';
 import { extractSearchTerms } from './message-terms.ts';
+import type { Change } from './trace-changes.ts';
 import { NO_VALUE, type Store } from './trace-postings.ts';
 import type { MessageRecords } from './trace-records.ts';
 import { termPrefix } from './trace-terms.ts';
@@ -29,12 +31,34 @@ export const collectAddressKeys = (keys: readonly string[]): Set<string> =>
       .flatMap((key) => addressKey(key.slice('term!'.length, key.indexOf('\u0000'))) ?? []),
   );
 
+/** Stores these messages, by ID, and updates their search terms. */
+export function buildMessageWrites(changes: ReadonlyMap<string, Change>): Write[] {
+  const writes: Write[] = [];
+  const allTerms = new Set<string>();
+  for (const [id, { previous, parts }] of changes) {
+    const terms = extractSearchTerms(parts);
+    let keys = indexKeys(parts, id, terms);
+    if (previous) {
+      const oldKeys = new Set(indexKeys(previous, id));
+      const newKeys = new Set(keys);
+      for (const key of oldKeys.difference(newKeys)) writes.push({ type: 'del', key });
+      keys = [...newKeys.difference(oldKeys)];
+    }
+    for (const key of keys) writes.push({ type: 'put', key, value: '' });
+    for (const term of terms) allTerms.add(term);
+    writes.push({ type: 'put', key: `mail!${id}`, value: JSON.stringify(parts) });
+  }
+  for (const key of [...allTerms].flatMap((term) => addressKey(term) ?? []))
+    writes.push({ type: 'put', key, value: '' });
+  return writes;
+}
+
 /** Writes atomically. A chained batch avoids the two copies that the array form makes of each entry. */
-export async function writeAll(store: Store, writes: readonly Write[]): Promise<void> {
+export async function writeAll(store: Store, writes: readonly Write[], { sync = false } = {}): Promise<void> {
   const batch = store.batch();
   for (const write of writes) {
     if (write.type === 'put') batch.put(write.key, write.value || NO_VALUE);
     else batch.del(write.key);
   }
-  await batch.write();
+  await batch.write({ sync });
 }

@@ -2,15 +2,16 @@
  * Trace queries between gateways' admin servers, sent through both `peer` processes as `GET trace?q=<query>`. Both
  * directions use JSON and are validated on arrival.
  *
- * A gateway responds for itself and for the gateways it replicates (node/cluster/trace-replication/trace-copies.ts).
- * The caller uses a replica only for an unreachable gateway. Roles are checked on the operator's gateway; queries carry
- * none.
+ * To `find` and `parts`, a gateway responds for itself and for each gateway whose history it has a copy of. The caller
+ * uses a copy only for an unreachable gateway. The results of other queries are added up, so they read a copy only if
+ * `origin` names it. Roles are checked on the operator's gateway; queries carry none.
  */
 
 import { z } from 'zod';
 import type { DraftTestResult } from '#node/admin/features/policy/records/try-draft.ts';
 import { INACTIVE_MAX, inactiveSummarySchema } from '#node/pki/validation/inactive-certificates.ts';
 import { SEEN_CAS_MAX, seenCaSchema } from '#node/pki/validation/untrusted-authorities.ts';
+import { ORIGIN_PATTERN } from '#node/storage/history/copy-layout.ts';
 import { flowQuerySchema, flowStepsSchema } from './flow-steps.ts';
 import { MESSAGE_STATES, MESSAGE_STATUSES } from './message-status.ts';
 import { DIRECTIONS, ENCRYPTION_FILTERS } from './message-summary.ts';
@@ -26,6 +27,9 @@ export const DECISION_TIMES_MAX = 100;
 
 const spoolId = z.string().min(1).max(100);
 const timeKey = z.string().regex(/^[0-9a-f]{12}!.{1,100}$/);
+
+/** Release 0.3.0 does not understand this. */
+const origin = z.string().regex(ORIGIN_PATTERN).optional();
 
 /** Optional search filters. Gateways running an earlier version understand only queries that use none of them. */
 export const traceFilters = {
@@ -66,19 +70,21 @@ export const traceQuerySchema = z.discriminatedUnion('ask', [
   z.strictObject({ ask: z.literal('parts'), spoolIds: z.array(spoolId).max(ROWS_MAX) }),
   flowQuerySchema,
   /** CAs seen in signed mail that are neither trusted nor distrusted yet. */
-  z.strictObject({ ask: z.literal('authorities') }),
+  z.strictObject({ ask: z.literal('authorities'), origin }),
   /** An address's certificates that wait for their CA to be trusted. */
-  z.strictObject({ ask: z.literal('inactive'), address: z.string().max(TEXT_CHARS_MAX) }),
+  z.strictObject({ ask: z.literal('inactive'), origin, address: z.string().max(TEXT_CHARS_MAX) }),
   /** The inputs of a message's decisions. `aroundMs` lists the approximate decision times. */
   z.strictObject({
     ask: z.literal('decisions'),
+    origin,
     spoolId,
     aroundMs: z.array(z.number()).max(DECISION_TIMES_MAX),
   }),
-  z.strictObject({ ask: z.literal('rule-hits'), sinceMs: z.number().int().nonnegative() }),
+  z.strictObject({ ask: z.literal('rule-hits'), origin, sinceMs: z.number().int().nonnegative() }),
   /** What the draft rules would change for the newest messages. `version` is that of the rule set's stream. */
   z.strictObject({
     ask: z.literal('try-draft'),
+    origin,
     /** Absent for the shared rule set. */
     organisation: z.string().max(TEXT_CHARS_MAX).optional(),
     version: z.number().int(),

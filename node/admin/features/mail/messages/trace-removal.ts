@@ -1,5 +1,7 @@
 /** Removes expired messages and erased addresses from the trace index. */
+
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
+import { withoutDeletedKeys } from '#node/storage/trace/change-log.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import { type EditRows, recordDeletion } from '#node/storage/trace/history-database.ts';
 import { deleteUnusedAddresses } from './address-list.ts';
@@ -11,7 +13,7 @@ import { type MessageRecords, NO_PARTS } from './trace-records.ts';
 const EXPIRE_BATCH_SIZE = 256;
 
 /** The retention period begins when a message last moved. Reading it in webmail, or replaying its decision, does not extend it. */
-function retainedSinceMs({
+export function retainedSinceMs({
   received,
   decided,
   sent,
@@ -74,7 +76,8 @@ export function withoutOrphanedTerms(store: Store, beforeMs: number): EditRows<s
       expiredTerms.map(([key]) => `mail!${spoolIdFromTimeKey(extractTimeKey(key))}`),
     );
     const orphans = new Set(expiredTerms.filter((_, i) => !exists[i]));
-    return withAddresses(rows.filter((row) => !orphans.has(row)));
+    const remaining = rows.filter((row) => !orphans.has(row));
+    return withAddresses(await withoutDeletedKeys(store, remaining));
   };
 }
 

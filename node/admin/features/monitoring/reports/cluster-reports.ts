@@ -1,4 +1,4 @@
-/** Adds up the counts of all gateways, and determines what is missing from them. */
+/** Adds up the counts of all gateways, current and former, and determines what is missing from them. */
 
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterEvent } from '#domain/cluster/cluster-messages.ts';
@@ -6,14 +6,16 @@ import { decodeEvent } from '#domain/kernel/decider.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { createFlowQuery, type FlowRange } from '#node/admin/features/mail/messages/flow-steps.ts';
 import { type PeerRequest, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import { type ListHistoryCopies, readMissingHistories } from '#node/admin/server/api/history-copies.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { PEER_ACTION_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
+import type { Period } from './count-rows.ts';
 import { addRow, type LocalReport, type LocalReports, MONTH_REPORT, STEPS_REPORT } from './local-reports.ts';
 import { type ReportDirection, sumCounts } from './report-methods.ts';
 import { addMonths, monthStartMs, toMonth, utcOffsetMinutes } from './report-month.ts';
-import { addCounts, emptyCounts, type Period } from './report-tally.ts';
+import { addCounts, emptyCounts } from './report-tally.ts';
 import type { MonthlyReport, MonthlyReportRequest, ProtectionSummary, ReportGap } from './reports-types.ts';
 
 const TOP_DOMAINS = 8;
@@ -25,6 +27,7 @@ export interface ReportDeps extends Pick<ServiceDeps, 'settings' | 'models' | 'n
   readonly gateways: Pick<OtherGateways, 'queryAll' | 'self'>;
   readonly peerProxy: Pick<PeerProxyClient, 'adminRequest'>;
   readonly localReports: LocalReports;
+  readonly listHistoryCopies: ListHistoryCopies;
 }
 
 export async function buildMonthlyReport(
@@ -55,7 +58,12 @@ export async function buildMonthlyReport(
   const rows = [...merged.values()]
     .map(({ direction, domain, counts }) => ({ direction, domain, ...sumCounts([counts]) }))
     .filter(({ total }) => total > 0)
-    .sort((a, b) => b.direction.localeCompare(a.direction) || b.total - a.total);
+    .sort(
+      (a, b) =>
+        b.direction.localeCompare(a.direction) ||
+        b.total - a.total ||
+        (a.domain ?? '').localeCompare(b.domain ?? ''),
+    );
   const sumDirection = (direction: ReportDirection) =>
     sumCounts(rows.filter((row) => row.direction === direction));
   const firstMs = Math.min(installedAtMs, ...parts.map((part) => part.gaps[0]?.untilMs ?? Infinity));
@@ -105,15 +113,16 @@ export async function buildProtectionSummary(deps: ReportDeps, range: FlowRange)
 
 async function collectReports<Query extends object>(
   deps: ReportDeps,
-  request: PeerRequest<Query, LocalReport>,
-  loadLocalReport: (query: Query) => Promise<LocalReport>,
+  request: PeerRequest<Query, LocalReport | null>,
+  loadLocalReport: (query: Query) => Promise<LocalReport | null>,
   query: Query,
   period: Period,
 ) {
   const { gateways, peerProxy, settings } = deps;
-  const [localReport, responses, history] = await Promise.all([
+  const [localReport, responses, copies, history] = await Promise.all([
     loadLocalReport(query),
     gateways.queryAll((node) => sendRequest(peerProxy, node, request, query, PEER_ACTION_TIMEOUT_MS)),
+    deps.listHistoryCopies(),
     loadMembershipHistory(deps),
   ]);
   const self = gateways.self();
@@ -121,21 +130,38 @@ async function collectReports<Query extends object>(
     { node: self.node, name: self.name || settings.node, part: localReport },
     ...responses.map(({ response, ...gateway }) => ({ ...gateway, part: response })),
   ];
+  const responding = gatewayReports.flatMap(({ node, part }) => (part ? node : []));
+  const copied = await readMissingHistories(copies, responding, ({ holder, origin }) =>
+    holder === null
+      ? loadLocalReport({ ...query, origin })
+      : sendRequest(peerProxy, holder, request, { ...query, origin }, PEER_ACTION_TIMEOUT_MS),
+  );
+  const findCopy = (node: string) => copied.find(({ copy }) => copy.nodes.includes(node));
   const gaps: ReportGap[] = [];
   const addGap = (kind: ReportGap['kind'], gateway: string, { fromMs, untilMs }: Period): void => {
     const overlap = { fromMs: Math.max(fromMs, period.fromMs), untilMs: Math.min(untilMs, period.untilMs) };
     if (overlap.fromMs < overlap.untilMs) gaps.push({ kind, gateway, ...overlap });
   };
-  for (const { node, name, part } of gatewayReports) {
-    const joinedAtMs = history.current.get(node)?.fromMs ?? history.installedAtMs;
-    if (!part) addGap('unreachable', name, { fromMs: joinedAtMs, untilMs: Infinity });
+  const addUncounted = (name: string, joinedAtMs: number, part?: LocalReport): void => {
     for (const { fromMs, untilMs } of part?.gaps ?? [])
       if (fromMs > 0 || untilMs > joinedAtMs + STARTUP_GRACE_MS)
         addGap('no-records', name, { fromMs: Math.max(fromMs, joinedAtMs), untilMs });
+  };
+  for (const { node, name, part } of gatewayReports) {
+    const joinedAtMs = history.current.get(node)?.fromMs ?? history.installedAtMs;
+    const { copy, result } = findCopy(node) ?? {};
+    if (!part) addGap('unreachable', name, { fromMs: copy?.untilMs ?? joinedAtMs, untilMs: Infinity });
+    addUncounted(name, joinedAtMs, part ?? result);
   }
-  for (const { name, ...servicePeriod } of history.removed) addGap('removed', name, servicePeriod);
+  for (const { node, name, fromMs, untilMs } of history.removed) {
+    // A gateway that has joined again still has its counts.
+    if (copies.some(({ nodes }) => nodes.includes(node) && nodes.at(-1) !== node)) continue;
+    const { copy, result } = findCopy(node) ?? {};
+    addUncounted(name, fromMs, result);
+    if (!copy?.isFinal) addGap('removed', name, { fromMs: copy?.untilMs ?? fromMs, untilMs });
+  }
   return {
-    parts: gatewayReports.flatMap(({ part }) => part ?? []),
+    parts: [...gatewayReports.flatMap(({ part }) => part ?? []), ...copied.map(({ result }) => result)],
     gaps,
     installedAtMs: history.installedAtMs,
   };
@@ -146,14 +172,14 @@ async function loadMembershipHistory({ ledger, nowMs }: ReportDeps) {
   const [[first], events] = await Promise.all([ledger.read(1n, 1), ledger.readStream(CLUSTER_STREAM)]);
   const installedAtMs = first?.atMs ?? nowMs();
   const current = new Map<string, { name: string; fromMs: number }>();
-  const removed: (Period & { name: string })[] = [];
+  const removed: (Period & { node: string; name: string })[] = [];
   for (const event of events.map((stored) => decodeEvent<ClusterEvent>(clusterDecider, stored))) {
     if (event.type === 'GatewayAdmitted') {
       const isFounder = current.size + removed.length === 0;
       current.set(event.node, { name: event.name, fromMs: isFounder ? installedAtMs : event.at });
     } else if (event.type === 'GatewayRemoved') {
       const gateway = current.get(event.node);
-      if (gateway) removed.push({ ...gateway, untilMs: event.at });
+      if (gateway) removed.push({ ...gateway, node: event.node, untilMs: event.at });
       current.delete(event.node);
     }
   }

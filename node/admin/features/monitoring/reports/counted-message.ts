@@ -6,7 +6,9 @@
  * no longer changes, and a gateway that takes a message over counts only the copies that it sends itself. A webmail
  * message counts when its notification is accepted or it is read, and the online copy of an email not at all.
  */
+
 import { hash } from 'node:crypto';
+import type { Reason } from '#domain/policy/reasons.ts';
 import {
   isDecryptRequest,
   isEncryptedBySender,
@@ -185,6 +187,10 @@ function collectOutgoing(
   return copies;
 }
 
+/** The gateway that made the decision has counted the message, before another took it over. */
+const isResumed = (step: Reason): boolean =>
+  typeof step !== 'string' && step.code === 'step.firstDecision.resumed';
+
 function collectIncoming(
   { atMs, sender, verdict, recipients, isDemo }: DecisionRecord,
   isInternal: IsInternalAddress,
@@ -199,8 +205,8 @@ function collectIncoming(
     ...(isDemo && { isDemo }),
   } as const;
   const entries = mergeRecords<ReportEntry>();
-  for (const { recipient, end } of recipients)
-    if (end === 'delivered' && isInternal(recipient))
+  for (const { recipient, end, reasonCodes = [] } of recipients)
+    if (end === 'delivered' && isInternal(recipient) && !reasonCodes.some(isResumed))
       entries[digestKey(recipient)] = { ...common, internal: getDomain(recipient) };
   return entries;
 }

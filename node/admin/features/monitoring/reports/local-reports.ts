@@ -1,11 +1,13 @@
-/** This gateway's part of a report, which any gateway of the cluster can request. */
+/** A gateway's part of a report, which any gateway of the cluster can request from it or from a holder of its history. */
 
 import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { flowQuerySchema } from '#node/admin/features/mail/messages/flow-steps.ts';
 import { definePeerRequest, type PeerHandler, peerHandler } from '#node/admin/server/api/gateway-requests.ts';
+import { ORIGIN_PATTERN } from '#node/storage/history/copy-layout.ts';
+import type { CountReader, Counts } from './count-rows.ts';
 import { REPORT_DIRECTIONS, type ReportDirection, sumCounts } from './report-methods.ts';
-import { addCounts, type Counts, emptyCounts, type ReportTally } from './report-tally.ts';
+import { addCounts, emptyCounts, type ReportTally } from './report-tally.ts';
 
 /** Spam comes from an unbounded number of domains. The smallest rows beyond this are combined. */
 const ROWS_MAX = 10_000;
@@ -14,12 +16,16 @@ const UNENCRYPTED_DOMAINS_MAX = 500;
 export const reportMonthSchema = z.string().regex(/^2\d{3}-(?:0[1-9]|1[0-2])$/, FIELD_MESSAGES.month);
 export const REPORT_GROUPS = ['external', 'internal'] as const;
 
+/** Selects the copy of another gateway's counts. Release 0.3.0 would ignore it. */
+const origin = z.string().regex(ORIGIN_PATTERN).optional();
+
 const monthQuerySchema = z.object({
+  origin,
   month: reportMonthSchema,
   by: z.enum(REPORT_GROUPS),
   organisation: z.string().nullable(),
 });
-const stepsQuerySchema = flowQuerySchema.omit({ ask: true });
+const stepsQuerySchema = flowQuerySchema.omit({ ask: true }).extend({ origin });
 type MonthQuery = z.infer<typeof monthQuerySchema>;
 type StepsQuery = z.infer<typeof stepsQuerySchema>;
 
@@ -38,12 +44,13 @@ const localReportSchema = z.object({
 export type LocalReport = z.infer<typeof localReportSchema>;
 type Row = LocalReport['rows'][number];
 
-export const MONTH_REPORT = definePeerRequest('report-month', monthQuerySchema, localReportSchema);
-export const STEPS_REPORT = definePeerRequest('report-steps', stepsQuerySchema, localReportSchema);
+export const MONTH_REPORT = definePeerRequest('report-month', monthQuerySchema, localReportSchema.nullable());
+export const STEPS_REPORT = definePeerRequest('report-steps', stepsQuerySchema, localReportSchema.nullable());
 
+/** Both return null for a copy that has no counts. */
 export interface LocalReports {
-  month(query: MonthQuery): Promise<LocalReport>;
-  steps(query: StepsQuery): Promise<LocalReport>;
+  month(query: MonthQuery): Promise<LocalReport | null>;
+  steps(query: StepsQuery): Promise<LocalReport | null>;
 }
 
 export const reportHandlers = ({ month, steps }: LocalReports): PeerHandler[] => [
@@ -55,9 +62,9 @@ export function createLocalReports(
   tally: ReportTally,
   findOrganisation: (address: string) => string | null,
 ): LocalReports {
-  async function loadRows({ month, by: groupBy, organisation }: MonthQuery) {
+  async function loadRows(counts: CountReader, { month, by: groupBy, organisation }: MonthQuery) {
     const rows = new Map<string, Row>();
-    await tally.scanMonth(month, ([direction, internal, external], delta) => {
+    await counts.scanMonth(month, ([direction, internal, external], delta) => {
       if (organisation !== null && findOrganisation(`x@${internal}`) !== organisation) return;
       addRow(rows, direction, groupBy === 'internal' ? internal : external, delta);
     });
@@ -66,10 +73,10 @@ export function createLocalReports(
     );
   }
 
-  async function loadSteps({ firstHour, stepHours, steps: length }: StepsQuery) {
+  async function loadSteps(counts: CountReader, { firstHour, stepHours, steps: length }: StepsQuery) {
     const steps = Array.from({ length }, () => ({ outgoing: emptyCounts(), incoming: emptyCounts() }));
     const domains = emptyCounts();
-    await tally.scanHours(firstHour, firstHour + length * stepHours, (hour, kind, delta) => {
+    await counts.scanHours(firstHour, firstHour + length * stepHours, (hour, kind, delta) => {
       const step = steps[Math.floor((hour - firstHour) / stepHours)]!;
       addCounts(kind === 'unencrypted' ? domains : step[kind], delta);
     });
@@ -77,13 +84,25 @@ export function createLocalReports(
     return { steps, unencrypted: unencrypted.slice(0, UNENCRYPTED_DOMAINS_MAX) };
   }
 
-  async function withGaps(part: Partial<LocalReport>): Promise<LocalReport> {
-    return { rows: [], steps: [], unencrypted: [], ...part, gaps: await tally.gaps() };
+  async function loadReport(
+    query: MonthQuery | StepsQuery,
+    loadPart: (counts: CountReader) => Promise<Partial<LocalReport>>,
+  ): Promise<LocalReport | null> {
+    const counts = query.origin === undefined ? tally : await tally.findCopy(query.origin);
+    return (
+      counts && {
+        rows: [],
+        steps: [],
+        unencrypted: [],
+        ...(await loadPart(counts)),
+        gaps: await counts.gaps(),
+      }
+    );
   }
 
   return {
-    month: async (query) => withGaps({ rows: await loadRows(query) }),
-    steps: async (query) => withGaps(await loadSteps(query)),
+    month: (query) => loadReport(query, async (counts) => ({ rows: await loadRows(counts, query) })),
+    steps: (query) => loadReport(query, (counts) => loadSteps(counts, query)),
   };
 }
 

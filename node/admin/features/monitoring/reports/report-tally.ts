@@ -8,6 +8,7 @@
  * - the same after `demo!`: the counts of messages that were processed in demo mode, which are shown only while it lasts
  * - `message!<time>!<spool id>`: what has been counted for a message, so that later records correct it
  * - `progress`: the journal offsets. They are written in one batch with the counts, so a crash counts nothing twice.
+ * - those of change-log.ts, by which other gateways copy the counts
  */
 
 import type { ClassicLevel } from 'classic-level';
@@ -19,6 +20,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { isSharedNoticeId, parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
+import { createChangeRow, type RowPage, readRowPage } from '#node/storage/trace/change-log.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import { openHistoryDatabase, recordDeletion } from '#node/storage/trace/history-database.ts';
 import {
@@ -27,6 +29,16 @@ import {
   type TailCheckpoint,
 } from '#node/storage/trace/journal-tail.ts';
 import { isNoticeTraceId } from '#node/storage/trace/notice-trace.ts';
+import { openCountCopies } from './count-copies.ts';
+import {
+  COPIED_COUNT_PREFIXES,
+  type Counts,
+  type Coverage,
+  createCountReader,
+  DEMO_PREFIX,
+  pruneHours,
+  toSortableKey,
+} from './count-rows.ts';
 import {
   applyTraceRecord,
   type CountedMessage,
@@ -35,32 +47,19 @@ import {
   type ReportEntry,
   toReportEntries,
 } from './counted-message.ts';
-import { isEncrypted, type ReportDirection } from './report-methods.ts';
+import { isEncrypted } from './report-methods.ts';
 
 const POLL_INTERVAL_MS = 5_000;
-const RETENTION_HOURS = 32 * 24; // Covers the longest chart in any time zone.
 const MESSAGE_DAYS_MAX = 14; // Longer than a message usually stays in the queue.
 const READ_BATCH_SIZE = 1000;
-const DEMO_PREFIX = 'demo!';
 
 type Store = ClassicLevel<string, unknown>;
 
-export type Counts = Record<string, number>;
-
-export interface Period {
-  readonly fromMs: number;
-  readonly untilMs: number;
-}
-
-interface Progress {
+interface Progress extends Coverage {
   readonly tails: Record<string, TailCheckpoint>;
-  /** Counting began here: at the oldest record in the journals, or else when the store was created. */
-  sinceMs: number;
   newestMs: number;
   /** Older records are ignored if they are read again, for example after the data folder was moved. */
   prunedUntilMs: number;
-  /** Periods whose records were rotated out of the journals while `web` was not running. */
-  readonly gaps: Period[];
 }
 
 interface TallyOptions {
@@ -70,14 +69,13 @@ interface TallyOptions {
   readonly isDemo?: boolean;
 }
 
-const toSortableKey = (value: number): string => String(Math.max(0, Math.floor(value))).padStart(15, '0');
 const messageKey = (spoolId: string): string =>
   `message!${toSortableKey(parseSpoolIdTime(spoolId) ?? 0)}!${spoolId}`;
 
 export type ReportTally = Awaited<ReturnType<typeof openReportTally>>;
 
 export async function openReportTally(layout: Layout, log: Log, options: TallyOptions) {
-  const { isInternal, timeZone, isDemo } = options;
+  const { isInternal, timeZone, isDemo = false } = options;
   const database = await openHistoryDatabase<unknown>(layout.reportCounts, { valueEncoding: 'json' });
   const readProgress = async (store: Store) => (await store.get('progress')) as Progress;
   await database.use(async (store) => {
@@ -90,6 +88,7 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
         gaps: [],
       });
   });
+  const copies = openCountCopies(layout.reportCountCopies, isDemo);
   const lock = new Lock();
   let isClosing = false;
 
@@ -115,7 +114,8 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
     for (const [i, [key, change]] of [...changes.byKey].entries())
       writes.push([key, addCounts(addCounts(emptyCounts(), current[i]), change)]);
     writes.push(['progress', progress]);
-    const batch = store.batch();
+    const [changeKey, changedKeys] = await createChangeRow(store, [...changes.byKey.keys(), 'progress']);
+    const batch = store.batch().put(changeKey, changedKeys, { valueEncoding: 'utf8' });
     for (const [key, value] of writes) batch.put(key, value);
     await batch.write();
   }
@@ -168,33 +168,13 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
       await store.batch(settled.map(([key]) => ({ type: 'del', key })));
       gt = rows.at(-1)![0];
     }
-    for (const prefix of ['hour!', `${DEMO_PREFIX}hour!`])
-      await store.clear({ gt: prefix, lt: `${prefix}${toSortableKey(nowMs / HOUR_MS - RETENTION_HOURS)}` });
+    await pruneHours(store, nowMs);
   }
 
   const catchUp = (store: Store): Promise<void> => lock.run(() => ingest(store));
 
-  async function scan(
-    store: Store,
-    gte: string,
-    lt: string,
-    visit: (key: string, counts: Counts) => void,
-  ): Promise<void> {
-    await catchUp(store);
-    for (const prefix of isDemo ? ['', DEMO_PREFIX] : ['']) {
-      const iterator = store.iterator({ gte: prefix + gte, lt: prefix + lt });
-      try {
-        for (
-          let rows = await iterator.nextv(READ_BATCH_SIZE);
-          rows.length > 0;
-          rows = await iterator.nextv(READ_BATCH_SIZE)
-        )
-          for (const [key, counts] of rows) visit(key.slice(prefix.length), counts as Counts);
-      } finally {
-        await iterator.close();
-      }
-    }
-  }
+  const useCurrent = <T>(read: (store: Store) => Promise<T>): Promise<T> =>
+    database.use((store) => catchUp(store).then(() => read(store)));
 
   const pollJournals = (): Promise<void> => database.use(catchUp);
   const stop = poll(POLL_INTERVAL_MS, pollJournals, ({ message }) =>
@@ -202,41 +182,24 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
   );
 
   return {
-    scanMonth(month: string, visit: (row: [ReportDirection, string, string], counts: Counts) => void) {
-      const prefix = `month!${month}!`;
-      return database.use((store) =>
-        scan(store, prefix, `month!${month}~`, (key, counts) =>
-          visit(JSON.parse(key.slice(prefix.length)), counts),
-        ),
-      );
-    },
-    /** `untilHour` is exclusive. */
-    scanHours(
-      firstHour: number,
-      untilHour: number,
-      visit: (hour: number, kind: ReportDirection | 'unencrypted', counts: Counts) => void,
-    ) {
-      return database.use((store) =>
-        scan(store, `hour!${toSortableKey(firstHour)}`, `hour!${toSortableKey(untilHour)}`, (key, counts) => {
-          const [, hour, kind] = key.split('!');
-          visit(Number(hour), kind as ReportDirection | 'unencrypted', counts);
-        }),
-      );
-    },
-    /** The periods for which there are no counts. */
-    async gaps(): Promise<Period[]> {
-      const { sinceMs, gaps } = await database.use(readProgress);
-      return [{ fromMs: 0, untilMs: sinceMs }, ...gaps];
-    },
+    ...createCountReader(useCurrent, isDemo),
+    findCopy: copies.find,
+    readRows: (origin: string | null, cursor: string): Promise<RowPage> =>
+      origin === null
+        ? useCurrent((store) => readRowPage(store, COPIED_COUNT_PREFIXES, cursor))
+        : copies.readRows(origin, cursor),
+    writeRows: copies.writeRows,
     /** Counts the new lines, then removes what is known about single messages. The monthly counts stay. */
     async expire(expiry: TraceExpiry): Promise<void> {
       await database.use((store) => lock.run(() => ingest(store).then(() => prune(store, expiry))));
+      await copies.expire(expiry.nowMs);
       if (await database.needsRewrite(expiry)) await database.rewrite(() => async (rows) => rows);
     },
     async close(): Promise<void> {
       isClosing = true;
       await stop();
       await database.close();
+      await copies.close();
     },
   };
 }

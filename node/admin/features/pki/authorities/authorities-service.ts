@@ -161,7 +161,8 @@ async function listUndecided({ queryGateways, models }: AuthoritiesDeps): Promis
     ({ sources }) => sources ?? [],
   );
   const bySha256 = new Map<string, SeenCa>();
-  for (const sighting of gatewaySources.flatMap(({ authorities = [] }) => authorities)) {
+  const sightings = gatewaySources.flatMap(({ authorities = [] }) => authorities);
+  for (const sighting of sightings.sort((a, b) => b.lastAtMs - a.lastAtMs)) {
     const existing = bySha256.get(sighting.sha256);
     bySha256.set(sighting.sha256, existing ? mergeSightings(existing, sighting) : sighting);
   }

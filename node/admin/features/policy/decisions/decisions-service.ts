@@ -281,17 +281,22 @@ export async function loadClusterHits(
   const responses = await queryGateways({ ask: 'rule-hits', sinceMs }, FIND_TIMEOUT_MS);
   const hits = responses.flatMap(({ sources }) => sources?.[0]?.hits ?? []);
   const silent = responses.filter(({ sources }) => !sources?.[0]?.hits).map(({ name }) => name);
-  if (responses.length - silent.length < 2) return { hits, silent };
+  const counted = responses.filter(({ sources }) => sources?.[0]?.hits);
+  if (counted.length < 2) return { hits, silent };
   const adopted = [...new Set(responses.flatMap(({ sources }) => sources?.[0]?.adopted ?? []))];
   while (adopted.length > 0) {
     const partResponses = await queryGateways(
       { ask: 'parts', spoolIds: adopted.splice(0, ROWS_MAX) },
       FIND_TIMEOUT_MS,
     );
-    // The source with `of === null` has the gateway's own traces.
-    const mails = partResponses.flatMap(({ name, sources }) =>
-      silent.includes(name) ? [] : (sources?.find(({ of }) => of === null)?.mails ?? []),
+    const sources = partResponses.flatMap(({ node, sources: responseSources }) =>
+      (responseSources ?? []).map(({ of, mails }) => ({ owner: of ?? node, mails })),
     );
+    // Each counted gateway's records of a message, once, however many copies there are.
+    const mails = counted.flatMap(({ node }) => {
+      const records = sources.flatMap(({ owner, mails: found }) => (owner === node ? found : []));
+      return [...new Map(records.map((mail) => [mail.spoolId, mail])).values()];
+    });
     for (const duplicates of Map.groupBy(mails, ({ spoolId }) => spoolId).values())
       hits.push(...offsetDuplicateHits(duplicates.map(({ parts }) => parts)));
   }

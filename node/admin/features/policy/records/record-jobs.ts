@@ -11,6 +11,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Handlers, Method, Request } from '#node/platform/ipc/port.ts';
 import { eraseRecords } from '#node/storage/decisions/erase-records.ts';
 import { listRecordFiles, type RecordFile, readRecordLines } from '#node/storage/decisions/record-file.ts';
+import { copyLayout } from '#node/storage/history/copy-layout.ts';
 import {
   type ReplayedDecision,
   type RuleSetsByPosition,
@@ -22,14 +23,24 @@ import { createDraftEvaluator, type DraftTestRequest, type DraftTestResult } fro
 /** A record is written shortly after its decision, and a busy disk may delay both. */
 const TIME_TOLERANCE_MS = 300_000;
 
-export type ReadLayout = Pick<Layout, 'decisions' | 'decisionsPublicKey' | 'keysDecisionsSocket'>;
+export type ReadLayout = Pick<
+  Layout,
+  'decisions' | 'historyCopies' | 'decisionsPublicKey' | 'keysDecisionsSocket'
+>;
+
+/** Selects the copy of another gateway's records. */
+export interface RecordSource {
+  readonly origin?: string | undefined;
+}
 
 export interface RecordJobs {
   /** Finds a message's records, as text. `aroundMs` lists the approximate decision times. */
-  find(request: { readonly spoolId: string; readonly aroundMs: readonly number[] }): readonly string[];
+  find(
+    request: RecordSource & { readonly spoolId: string; readonly aroundMs: readonly number[] },
+  ): readonly string[];
   replay(request: ReplayRequest): readonly ReplayedDecision[];
   /** Tests a draft rule set against the newest records. */
-  testDraft(request: DraftTestRequest): DraftTestResult;
+  testDraft(request: RecordSource & DraftTestRequest): DraftTestResult;
   erase(request: { readonly file: RecordFile; readonly erased: readonly ErasedAddress[] }): null;
 }
 
@@ -59,13 +70,16 @@ export function recordJobs(layout: ReadLayout): Handlers<RecordJobs> {
     }
   }
 
+  const listFiles = ({ origin }: RecordSource): RecordFile[] =>
+    listRecordFiles((origin === undefined ? layout : copyLayout(layout, origin)).decisions);
+
   return {
     find: (request) =>
-      withKeys((readLines) => findRecords(listRecordFiles(layout.decisions), request, readLines)),
+      withKeys((readLines) => findRecords(listFiles(request), request, skipForeign(readLines))),
     replay: ({ decisions, ruleSets }) =>
       decisions.flatMap(({ record, traced }) => replayDecision(parseDecision(record), ruleSets, traced)),
     testDraft: (request) =>
-      withKeys((readLines) => testDraft(listRecordFiles(layout.decisions), request, readLines)),
+      withKeys((readLines) => testDraft(listFiles(request), request, skipForeign(readLines))),
     erase: ({ file, erased }) =>
       withKeys(async (readLines) => {
         const scrub = createRecordScrubber(erased);
@@ -73,6 +87,15 @@ export function recordJobs(layout: ReadLayout): Handlers<RecordJobs> {
         return null;
       }),
   };
+}
+
+/** Records from before `cluster join` are sealed to the key of another event log, whose rule sets they refer to. */
+function skipForeign(readLines: ReadLines): ReadLines {
+  return (file) =>
+    readLines(file).catch((error: Error & { code?: string }) => {
+      if (error.code !== 'malformed') throw error;
+      return [];
+    });
 }
 
 async function findRecords(

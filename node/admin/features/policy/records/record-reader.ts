@@ -7,7 +7,7 @@ import { createWorkerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type Request, type Result, rejectUnknownMethod } from '#node/platform/ipc/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { ReadLayout, RecordJob, RecordJobs } from './record-jobs.ts';
+import type { ReadLayout, RecordJob, RecordJobs, RecordSource } from './record-jobs.ts';
 import type { DraftTestResult } from './try-draft.ts';
 
 const MEMORY_MB = 1024; // Enough for a draft that changes 100,000 decisions.
@@ -15,14 +15,19 @@ const TIMEOUT_MS = 60_000; // Ten thousand messages take a few seconds.
 
 export type RecordReader = ReturnType<typeof createRecordReader>;
 
-export function createRecordReader({ decisions, decisionsPublicKey, keysDecisionsSocket }: Layout) {
+export function createRecordReader({
+  decisions,
+  historyCopies,
+  decisionsPublicKey,
+  keysDecisionsSocket,
+}: Layout) {
   const pool = createWorkerPool<RecordJob, unknown>({
     entry: new URL('./records-worker.ts', import.meta.url),
     workers: 0, // No idle workers.
     perWorkerMax: 1,
     memoryMb: MEMORY_MB,
     timeoutMs: TIMEOUT_MS,
-    workerData: { decisions, decisionsPublicKey, keysDecisionsSocket } satisfies ReadLayout,
+    workerData: { decisions, historyCopies, decisionsPublicKey, keysDecisionsSocket } satisfies ReadLayout,
     onRequest: rejectUnknownMethod,
   });
   const lock = new Lock(); // Each may need a lot of memory.
@@ -48,17 +53,19 @@ export function createLocalRecords(
   { policy, organisations }: Pick<ReadModels, 'policy' | 'organisations'>,
 ) {
   return {
-    find: async ({ spoolId, aroundMs }: Request<RecordJobs['find']>): Promise<string[]> => [
-      ...(await reader.run('find', { spoolId, aroundMs })),
+    find: async ({ origin, spoolId, aroundMs }: Request<RecordJobs['find']>): Promise<string[]> => [
+      ...(await reader.run('find', { origin, spoolId, aroundMs })),
     ],
     /** Resolves to undefined if this version of the draft has not arrived. */
-    async testDraft(request: {
-      organisation?: string | undefined;
-      version: number;
-      mailsMax: number;
-      sinceMs: number;
-    }): Promise<DraftTestResult | undefined> {
-      const { organisation, version, mailsMax, sinceMs } = request;
+    async testDraft(
+      request: RecordSource & {
+        organisation?: string | undefined;
+        version: number;
+        mailsMax: number;
+        sinceMs: number;
+      },
+    ): Promise<DraftTestResult | undefined> {
+      const { origin, organisation, version, mailsMax, sinceMs } = request;
       const currentPolicy = () => policy.get(organisation ?? null);
       const untilMs = performance.now() + DRAFT_WAIT_MS;
       while (currentPolicy().version < version && performance.now() < untilMs) await sleep(POLL_MS);
@@ -72,7 +79,7 @@ export function createLocalRecords(
         excludedOrganisations: otherOrganisations,
         organisation,
       };
-      return reader.run('testDraft', { ...ruleSets, mailsMax, sinceMs });
+      return reader.run('testDraft', { ...ruleSets, origin, mailsMax, sinceMs });
     },
   };
 }

@@ -21,6 +21,7 @@ const member = z.string().min(1).max(80);
 
 export const clusterRouter = router({
   status: readClusterStatus.query(({ ctx }) => ctx.services.cluster.status()),
+  history: readClusterStatus.query(({ ctx }) => ctx.services.cluster.history()),
   plan: readCluster.query(({ ctx }) => ctx.services.cluster.plan()),
   init: changeCluster
     .input(z.strictObject({ keepSettings: z.boolean().default(false), reason: optionalReason }))

@@ -7,6 +7,8 @@ import { formatEtcdVersion } from '#consensus/etcd/version-rules.ts';
 import { hasMultipleSites } from '#domain/cluster/cut-off-site.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
+import { describeHistory, type HistoryStatus } from '#node/admin/features/system/history/history-status.ts';
+import type { HistorySurvey } from '#node/admin/features/system/history/history-survey.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
@@ -62,6 +64,7 @@ const REFUSAL_CODES: Readonly<Record<string, RefusalCode>> = {
 export function clusterService(
   deps: ServiceDeps & {
     readonly cluster: ClusterClient;
+    readonly surveyHistory: () => Promise<HistorySurvey>;
     readonly peerProxy: Pick<PeerProxyClient, 'getDrainState' | 'listUncopied' | 'probes'>;
   },
 ) {
@@ -127,6 +130,8 @@ export function clusterService(
       const warnings = [...status.warnings, ...uncopiedWarnings];
       return { ...status, warnings, uncopied, replacement: await mapErrors(findReplacement(status)) };
     },
+    /** Which gateways have each gateway's traces, decision records, report counts and pending CAs. */
+    history: async (): Promise<HistoryStatus> => describeHistory(await deps.surveyHistory()),
     ...replacementService,
     /** The steps that `init` would take, one sentence each. Rejects if `init` would. */
     async plan(): Promise<readonly string[]> {

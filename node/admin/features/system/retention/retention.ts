@@ -2,6 +2,7 @@
  * Deletes this gateway's records of past mail when their retention period ends: at each start, and then hourly
  * (docs/development/adr/0037-retention.md).
  */
+
 import { join } from 'node:path';
 import type { Lock } from '#domain/kernel/lock.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
@@ -16,6 +17,7 @@ import type { ClockMonitor } from '#node/platform/clock/clock-watch.ts';
 import { createRetentionClock } from '#node/platform/clock/retention-clock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { expireRecords } from '#node/storage/decisions/record-writer.ts';
+import { listDecisionFolders } from '#node/storage/history/copy-layout.ts';
 import { expireQueueJournal } from '#node/storage/queue/scrub-journal.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 
@@ -31,6 +33,8 @@ interface RetentionDeps extends Pick<ServiceDeps, 'layout' | 'settings' | 'nowMs
 export interface Retention {
   /** Cheap unless a pass is due. */
   poll(signal: AbortSignal): Promise<void>;
+  /** The limits of the latest pass; 0 before the first. Copies from other gateways must not bring back older records. */
+  expiredBeforeMs(): { readonly traces: number; readonly decisions: number };
   alerts(): Alert[];
 }
 
@@ -39,6 +43,7 @@ export function createRetention(deps: RetentionDeps): Retention {
   const clock = createRetentionClock(join(layout.web, 'retention-clock.json'));
   let lastPassMs = Number.NEGATIVE_INFINITY;
   let problem: string | null = null;
+  let expiredBeforeMs = { traces: 0, decisions: 0 };
 
   async function expire(nowMs: number, signal: AbortSignal): Promise<void> {
     const { tracesKeptDays, decisionsKeptDays } = settings.protect;
@@ -48,8 +53,10 @@ export function createRetention(deps: RetentionDeps): Retention {
       pendingSpoolIds: await listWaitingMessages(layout),
       freeBytesMin: 2 * settings.receive.freeBytesMin,
     };
+    const decisions = decisionsKeptDays === 0 ? Number.POSITIVE_INFINITY : nowMs - decisionsKeptDays * DAY_MS;
+    expiredBeforeMs = { traces: expiry.beforeMs, decisions };
     const steps = [
-      () => expireRecords(layout.decisions, nowMs - decisionsKeptDays * DAY_MS),
+      ...listDecisionFolders(layout).map((folder) => () => expireRecords(folder, decisions)),
       () => expireImports(join(layout.web, 'imports'), nowMs),
       () => alertMonitor.expire(expiry),
       () => expireQueueJournal(layout, expiry.beforeMs),
@@ -82,6 +89,7 @@ export function createRetention(deps: RetentionDeps): Retention {
         throw error;
       }
     },
+    expiredBeforeMs: () => expiredBeforeMs,
     alerts() {
       const untilMs = clock.pausedUntilMs();
       if (untilMs !== null)

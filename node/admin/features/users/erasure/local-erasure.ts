@@ -1,12 +1,14 @@
 /**
- * Removes erased addresses from this gateway's own files. Every gateway does this for itself, from the digests in the
+ * Removes erased addresses from this gateway's files, including its copies of history. Every gateway does this for itself, from the digests in the
  * event log, so one that was down catches up. `web/erased.json` records the progress; without it, every erasure is applied again.
  */
 
+import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { Lock } from '#domain/kernel/lock.ts';
 import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
+import type { ErasedAddress } from '#domain/users/erasure/pseudonym.ts';
 import { createRecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
@@ -16,6 +18,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { listRecordFiles } from '#node/storage/decisions/record-file.ts';
+import { listDecisionFolders } from '#node/storage/history/copy-layout.ts';
 import { scrubQueueJournal } from '#node/storage/queue/scrub-journal.ts';
 import { scrubJournals } from '#node/storage/trace/scrub-journals.ts';
 
@@ -39,6 +42,12 @@ interface LocalErasureDeps extends Pick<ServiceDeps, 'layout' | 'models'> {
 /** Applies the completed erasures, and the one in progress that has this pseudonym. */
 export type EraseLocally = (pseudonym?: string) => Promise<void>;
 
+export interface LocalErasure {
+  readonly erase: EraseLocally;
+  /** Equal on gateways that have applied the same erasures. Null while one is being applied. */
+  readonly applied: () => string | null;
+}
+
 export function createLocalErasure({
   layout,
   models,
@@ -46,11 +55,12 @@ export function createLocalErasure({
   reader,
   alertMonitor,
   removalLock,
-}: LocalErasureDeps): EraseLocally {
+}: LocalErasureDeps): LocalErasure {
   const path = layout.erasureProgress;
   let progress = readJsonFile(path, progressSchema) ?? { done: [], offsets: {} };
   let savedAtMs = performance.now();
   let isIndexStale = false;
+  let applied: string | null = null;
 
   async function applyErasures(pseudonym?: string): Promise<void> {
     const erasures = models.erasures
@@ -58,8 +68,22 @@ export function createLocalErasure({
       .flatMap(({ erased, inProgress }) =>
         erased && (!inProgress || erased.pseudonym === pseudonym) ? [erased] : [],
       );
-    if (erasures.length === 0) return;
     const unapplied = erasures.filter((erased) => !progress.done.includes(erased.pseudonym));
+    if (unapplied.length > 0) applied = null;
+    if (erasures.length > 0) await scrubFiles(erasures, unapplied);
+    applied ??= digestApplied();
+  }
+
+  /** Omits those of an event log that this data folder had before it joined the cluster. */
+  function digestApplied(): string {
+    const known = new Set(models.erasures.all().flatMap(({ erased }) => erased?.pseudonym ?? []));
+    return hash('sha256', [...known.intersection(new Set(progress.done))].sort().join());
+  }
+
+  async function scrubFiles(
+    erasures: readonly ErasedAddress[],
+    unapplied: readonly ErasedAddress[],
+  ): Promise<void> {
     const scrub = createRecordScrubber(erasures);
     // New lines are searched too, because another gateway may send old ones late.
     const { offsets, isChanged } = await scrubJournals(
@@ -72,7 +96,7 @@ export function createLocalErasure({
     isIndexStale = false;
     if (unapplied.length > 0) {
       const untilMs = Math.max(...unapplied.map((erased) => erased.untilMs));
-      for (const file of listRecordFiles(layout.decisions))
+      for (const file of listDecisionFolders(layout).flatMap(listRecordFiles))
         if (file.startMs <= untilMs + MINUTE_MS) await reader.run('erase', { file, erased: unapplied });
       await scrubQueueJournal(layout, scrub);
       alertMonitor.scrub(scrub);
@@ -84,5 +108,5 @@ export function createLocalErasure({
     savedAtMs = performance.now();
   }
 
-  return (pseudonym) => removalLock.run(() => applyErasures(pseudonym));
+  return { erase: (pseudonym) => removalLock.run(() => applyErasures(pseudonym)), applied: () => applied };
 }

@@ -156,6 +156,7 @@ async function stage(t: TestContext) {
       month: (query) => first.reports().month(query),
       steps: (query) => first.reports().steps(query),
     },
+    listHistoryCopies: async () => [],
     gateways: {
       self: () => ({ node: 'n1', name: 'gw-1' }),
       queryAll: async (query) => [{ node: 'n2', name: 'gw-2', response: await query('n2') }],

@@ -96,7 +96,7 @@ describe('the data folder of a single-user version', {
     assert.deepEqual(readers(join(layout.keys, 'node.key')), ['keys', 'backup']);
     assert.deepEqual(readers(join(layout.ledger, 'log', '000003.ldb')), ['ledger', 'backup']);
     assert.deepEqual(readers(join(layout.spoolQuarantine, 'one.sgf')), ['peer', 'protect', 'web', 'backup']);
-    assert.deepEqual(readers(join(layout.trace, 'receive.jsonl')), ['peer', 'web', 'receive', 'backup']);
+    assert.deepEqual(readers(join(layout.trace, 'receive.jsonl')), ['web', 'receive', 'backup']);
     assert.deepEqual(readers(join(layout.serverCertificates, 'portal.pem')), [
       'protect',
       'web',

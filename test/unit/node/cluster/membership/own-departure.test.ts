@@ -1,8 +1,10 @@
 /** A gateway that is asked to leave carries out its own departure. Uses the real log, with simulated messages and clock. */
+
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
 import type { Departure, DepartureGoal } from '#domain/cluster/departure.ts';
+import type { HandoverState } from '#node/cluster/membership/member/history-handover.ts';
 import { OwnDeparture } from '#node/cluster/membership/member/own-departure.ts';
 import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
@@ -21,11 +23,13 @@ const EMPTY: DrainState = {
 
 let cluster: RecordedCluster;
 let mails: DrainState | null;
+let history: HandoverState | null;
 let nowMs: number;
 
 beforeEach(async () => {
   cluster = await recordedCluster('a', 'b');
   mails = EMPTY;
+  history = { isDone: true, progress: 0 };
   nowMs = 0;
 });
 afterEach(() => cluster.close());
@@ -47,6 +51,7 @@ const createJob = (): OwnDeparture =>
     ledger: cluster.ledger,
     log: createProcessLog('test'),
     getDrainState: async () => mails,
+    getHistoryHandover: async () => history,
     nowMs: () => nowMs,
   });
 
@@ -104,6 +109,30 @@ describe('a gateway that is asked to leave', () => {
       nowMs += MINUTE_MS;
     }
     assert.deepEqual(await kinds(), ['DepartureBegun']);
+  });
+
+  it('waits for as long as the others are copying its history', async () => {
+    const departure = await beginDeparture('out');
+    const gateway = createJob();
+    for (const progress of [1, 2, 3]) {
+      history = { isDone: false, progress };
+      await gateway.poll(departure);
+      nowMs += 2 * MINUTE_MS;
+    }
+    assert.deepEqual(await kinds(), ['DepartureBegun']);
+    history = { isDone: true, progress: 3 };
+    await gateway.poll(departure);
+    assert.deepEqual(await kinds(), ['DepartureBegun', 'GatewayRemoved']);
+  });
+
+  it('gives up if it cannot confirm that the others have its history', async () => {
+    const departure = await beginDeparture('out');
+    const gateway = createJob();
+    history = null;
+    await gateway.poll(departure);
+    nowMs += MINUTE_MS + 1;
+    await gateway.poll(departure);
+    assert.deepEqual(await kinds(), ['DepartureBegun', 'DepartureGivenUp']);
   });
 
   it('stays a member, without messages, if it was only drained', async () => {

@@ -43,7 +43,10 @@ const bob = leaf(issuing);
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-inactive-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
 let files = 0;
-const newLayout = () => ({ inactiveCertificates: join(folder, `${++files}.json`) });
+const newLayout = () => ({
+  inactiveCertificates: join(folder, `${++files}.json`),
+  historyCopies: join(folder, `${files}-history`),
+});
 
 function gateway(layout = newLayout()) {
   const models = new ReadModels();

@@ -1,5 +1,6 @@
 /**
- * Stores copies of other gateways' trace journals in `trace-copies/<node>/<journal>.jsonl`, with the same format and
+ * Release 0.3.0 pushes its trace journals to another gateway; later ones have their history pulled by `web`. This route
+ * stores them in `trace-copies/<node>/<journal>.jsonl`, with the same format and
  * size limits as the originals. `PUT trace/<node>/<journal>?from=&at=` appends lines.
  *
  * `from` is the position in the owner's journal that the copy must have reached, and `at` is the position after the new
@@ -31,7 +32,7 @@ interface JournalCopy {
   position: string | null;
 }
 
-export function traceCopiesRoute(root: string): ClosableRoute {
+export function pushedTracesRoute(root: string): ClosableRoute {
   const copies = new Map<string, JournalCopy>();
 
   function closeCopies(owner: string): void {

@@ -1,0 +1,154 @@
+/**
+ * The histories on this gateway, and how recent each is: its own, and its copies of other gateways'.
+ *
+ * A history's version is the time at which its origin last noticed a change. A copy takes on the version that its source
+ * had when the transfer began, so equal versions mean equal contents.
+ */
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import { z } from 'zod';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import { listOrigins, ORIGIN_PATTERN } from '#node/storage/history/copy-layout.ts';
+import { JOURNALS } from '#node/storage/trace/journal.ts';
+
+export const originSchema = z.string().regex(ORIGIN_PATTERN);
+
+const summarySchema = z.object({
+  /** The node ids that the origin has had, the latest last. */
+  nodes: z.array(originSchema).min(1),
+  version: z.number(),
+  /** False during the first transfer, and for the traces that release 0.3.0 has pushed. */
+  isComplete: z.boolean(),
+  /** The copy was up to date when the origin stopped responding. */
+  isFinal: z.boolean(),
+});
+
+export const historySummarySchema = summarySchema.extend({
+  origin: originSchema,
+  /** The copy has been up to date within the last seconds. */
+  isFollowing: z.boolean(),
+});
+export type HistorySummary = z.infer<typeof historySummarySchema>;
+
+const copyStateSchema = summarySchema.extend({
+  /** Where each transfer continues, by source and part. */
+  cursors: z.record(z.string(), z.string()),
+  /** When release 0.3.0 last pushed traces to this copy; 0 if never. */
+  pushedAtMs: z.number(),
+});
+export type CopyState = z.infer<typeof copyStateSchema>;
+
+const ownStateSchema = summarySchema.pick({ nodes: true });
+
+/** Several polls, on a gateway that is busy. */
+const FOLLOWING_MS = 30_000;
+
+export interface LocalHistoryPorts {
+  readonly layout: Layout;
+  /** This gateway's node id. */
+  readonly self: () => string;
+  /** Whether the node is or was a member of this cluster. */
+  readonly isKnownNode: (node: string) => boolean;
+  /** Changes whenever this gateway's own history does. */
+  readonly fingerprint: () => string;
+}
+
+export class LocalHistory {
+  readonly #ports: LocalHistoryPorts;
+  readonly #copies = new Map<string, CopyState>();
+  /** When each copy was last up to date, in `performance.now()` time. */
+  readonly #upToDateAt = new Map<string, number>();
+  #nodes: string[];
+  #fingerprint: string | null = null;
+  #version = 0;
+
+  constructor(ports: LocalHistoryPorts) {
+    this.#ports = ports;
+    const { historyOrigin, historyCopyStates } = ports.layout;
+    this.#nodes = readJsonFile(historyOrigin, ownStateSchema)?.nodes ?? [];
+    for (const origin of listOrigins(historyCopyStates, '.json')) {
+      const state = readJsonFile(this.#statePath(origin), copyStateSchema);
+      if (state) this.#copies.set(origin, state);
+    }
+  }
+
+  /** Null on a gateway that has never been a cluster member. */
+  own(): HistorySummary | null {
+    const { layout, self, isKnownNode, fingerprint } = this.#ports;
+    if (!isKnownNode(self())) return null;
+    if (!this.#nodes.includes(self())) {
+      const nodes = [...this.#nodes, self()];
+      writeDurable(layout.historyOrigin, JSON.stringify({ nodes }));
+      this.#nodes = nodes;
+    }
+    const current = fingerprint();
+    if (current !== this.#fingerprint) this.#version = Math.max(this.#version + 1, Date.now());
+    this.#fingerprint = current;
+    const flags = { isComplete: true, isFinal: false, isFollowing: true };
+    return { origin: this.#nodes[0]!, nodes: this.#nodes, version: this.#version, ...flags };
+  }
+
+  /** Omits the copies that this data folder has brought from another cluster. */
+  copies(): HistorySummary[] {
+    const { layout, isKnownNode } = this.#ports;
+    const pushed = [layout.traceReplicas, layout.traceReplicaIndexes].flatMap((folder) =>
+      listOrigins(folder),
+    );
+    return [...new Set([...this.#copies.keys(), ...pushed])].flatMap((origin) => {
+      const { nodes, version, isComplete, isFinal } = this.#copies.get(origin) ?? this.getCopy(origin);
+      const isFollowing = this.isFollowing(origin);
+      return nodes.some(isKnownNode) ? [{ origin, nodes, version, isComplete, isFinal, isFollowing }] : [];
+    });
+  }
+
+  getCopy(origin: string): CopyState {
+    const pushedAtMs = this.#readPushTime(origin);
+    const state = this.#copies.get(origin);
+    if (!state)
+      return {
+        nodes: [origin],
+        version: pushedAtMs,
+        isComplete: false,
+        isFinal: false,
+        cursors: {},
+        pushedAtMs,
+      };
+    // The origin was downgraded for a while, and did not log its changes then.
+    return state.pushedAtMs === pushedAtMs ? state : { ...state, cursors: {}, pushedAtMs };
+  }
+
+  /** The data that `changes` describes must be on disk. */
+  updateCopy(origin: string, changes: Partial<CopyState>): void {
+    const state = { ...this.getCopy(origin), ...changes };
+    writeDurable(this.#statePath(origin), JSON.stringify(state));
+    this.#copies.set(origin, state);
+  }
+
+  /** The origin's latest node id. */
+  currentNode(origin: string): string {
+    return this.#copies.get(origin)?.nodes.at(-1) ?? origin;
+  }
+
+  /** `atMs` is in `performance.now()` time. */
+  markUpToDate(origin: string, atMs: number): void {
+    this.#upToDateAt.set(origin, atMs);
+  }
+
+  isFollowing(origin: string): boolean {
+    return performance.now() - (this.#upToDateAt.get(origin) ?? Number.NEGATIVE_INFINITY) < FOLLOWING_MS;
+  }
+
+  #statePath(origin: string): string {
+    return join(this.#ports.layout.historyCopyStates, `${origin}.json`);
+  }
+
+  #readPushTime(origin: string): number {
+    const positionFiles = JOURNALS.map((name) =>
+      join(this.#ports.layout.traceReplicas, origin, `${name}.at`),
+    );
+    const times = positionFiles.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0);
+    return Math.floor(Math.max(...times));
+  }
+}

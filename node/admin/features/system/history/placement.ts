@@ -1,0 +1,25 @@
+/** Decides which gateways keep a copy of a history. Pure, so gateways that see the same members agree. */
+import { hash } from 'node:crypto';
+import type { SurveyedGateway, SurveyedHistory } from './history-survey.ts';
+
+/**
+ * A member's history is on two of the `available` gateways, at different sites if possible. That of a former member no
+ * longer grows, and is on all of them, so that every backup has it. The owner is not returned.
+ */
+export function chooseHolders(
+  { origin, owner }: SurveyedHistory,
+  available: readonly SurveyedGateway[],
+): readonly SurveyedGateway[] {
+  if (owner === null) return available;
+  if (owner.isOutdated) return []; // It pushes its traces itself.
+  const rank = ({ node }: SurveyedGateway): string => hash('sha256', `${origin} ${node}`);
+  const candidates = available
+    .filter((gateway) => gateway !== owner)
+    .sort((a, b) => (rank(a) < rank(b) ? -1 : 1));
+  const chooseBeside = (first: SurveyedGateway): SurveyedGateway[] => {
+    const others = candidates.filter((gateway) => gateway !== first);
+    return [...others.filter(({ site }) => site !== first.site), ...others].slice(0, 1);
+  };
+  const holders = chooseBeside(owner);
+  return available.includes(owner) ? holders : [...holders, ...holders.flatMap(chooseBeside)];
+}
