@@ -3,11 +3,13 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { MonthlyReport } from '#node/admin/features/monitoring/reports/reports-types.ts';
+import type { HistoryStatus } from '#node/admin/features/system/history/history-status.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
@@ -82,10 +84,13 @@ it('shares dismissals between gateways', async () => {
   assert.match(out, /^failover +open +Run a failover drill that includes gw-1, gw-2, gw-3\./m);
 });
 
-it('names a gateway that is missing from the report', async () => {
+it('names a gateway that does not respond, and counts its messages from the copy', async () => {
+  const isCopied = async (): Promise<boolean> =>
+    (await first.admin.query<HistoryStatus>('cluster.history')).isUpToDate;
+  await until(isCopied, WITHIN_MS, () => cluster.output());
   await second.stop();
   const { code, out } = await cli(first.settingsFile, 'report');
   assert.equal(code, 1);
   assert.match(out, /gw-2 is not responding/);
-  assert.doesNotMatch(out, /incoming +partner\.example/);
+  assert.match(out, /incoming +partner\.example/);
 });

@@ -149,8 +149,8 @@ describe('a cluster of three', () => {
       return names.includes(`data-key/person/${ALICE}`);
     };
     const hasTraces = ({ layout }: Gateway): boolean =>
-      globSync([join(layout.trace, '*.jsonl'), join(layout.traceReplicas, '*/*.jsonl')]).some((path) =>
-        readFileSync(path).includes(ALICE),
+      globSync([join(layout.trace, '*.jsonl'), join(layout.traceReplicaIndexes, '*/*.{log,ldb}')]).some(
+        (path) => readFileSync(path).includes(ALICE),
       );
     assert.deepEqual([await hasDataKey(third), hasTraces(third)], [true, true]);
     await third.stop();

@@ -4,9 +4,8 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type {
@@ -15,6 +14,7 @@ import type {
   MessageTraceResult,
 } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { ClusterQuarantineList } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { HistoryStatus } from '#node/admin/features/system/history/history-status.ts';
 import { stopEtcdMembers } from '#test/support/cluster/process-watchdog.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { childrenOf } from '#test/support/fault/process-tree.ts';
@@ -138,14 +138,9 @@ describe('the traces of a cluster', () => {
 
   it('outlive their gateway: they are read from the replica, and marked accordingly', async () => {
     const [first, second, third] = cluster.gateways as [Gateway, Gateway, Gateway];
-    const { members } = await cluster.status(first);
-    const node = members.find(({ name }) => name === 'gw-3')!.node;
     const spoolId = mails.get('gw-3')!;
-    const copied = (): boolean =>
-      [first, second].some(({ layout }) => {
-        const path = join(layout.traceReplicas, node, 'send.jsonl');
-        return existsSync(path) && readFileSync(path, 'utf8').includes(spoolId);
-      });
+    const copied = async (): Promise<boolean> =>
+      (await first.admin.query<HistoryStatus>('cluster.history')).isUpToDate;
     await until(copied, WITHIN_MS, () => cluster.output());
     await third.stop('SIGKILL');
     await stopEtcdMembers(third.layout);

@@ -69,7 +69,7 @@ before(async () => {
     await acceptMessage(gateway, `before-${n}`, WORDS.map(addressOf));
   await eventually(() => hop.mails.flatMap(({ to }) => to).length === 2 * WORDS.length);
   for (const { layout } of [first, second])
-    for (const folder of [layout.ledger, layout.trace, layout.traceReplicas])
+    for (const folder of [layout.ledger, layout.trace, layout.traceReplicaIndexes])
       await eventually(async () => (await filesContaining(folder, BOTH_UP)).length > 0);
 });
 after(async () => {

@@ -246,6 +246,16 @@ it('counts each recipient once by method and TLS, whatever the order of the reco
   assert.deepEqual(summary.unencrypted, [{ domain: 'b.example', count: 2 }]);
 });
 
+it('counts an incoming message once if another gateway carries out its decision', async (t) => {
+  const { first, second, report, advanceTo } = await stage(t);
+  const incoming = (more = {}) =>
+    decided('m1', [to('anna@example.org', 'none', more)], { zone: 'outside', sender: 'x@a.example' });
+  first.write('protect', incoming());
+  second.write('protect', incoming({ reasonCodes: [{ code: 'step.firstDecision.resumed' }] }));
+  advanceTo(END_MS);
+  assert.equal((await report()).incoming.total, 1);
+});
+
 it('counts a partly encrypted message as unencrypted, and a forwarded one in both directions', async (t) => {
   const { first, service } = await stage(t);
   const verdict = { ...NO_PROTECTION, layers: [{ kind: 'encrypted', technology: 'smime', whole: false }] };

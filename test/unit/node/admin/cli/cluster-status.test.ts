@@ -11,16 +11,22 @@ import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 import {
   degraded,
   glanceOf,
+  historyOf,
   pairWithWitness,
 } from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
 import { healthy } from '#test/support/node/admin/server/sample-status.ts';
 
 const MINUTE_MS = 60_000;
 
-function output(cluster: ClusterStatus, gateway: Partial<GatewayStatus> = {}): ReturnType<typeof runWith> {
+function output(
+  cluster: ClusterStatus,
+  gateway: Partial<GatewayStatus> = {},
+  history = historyOf(cluster),
+): ReturnType<typeof runWith> {
   const alerts = allAlerts({ ...healthy, cluster: glanceOf(cluster), ...gateway }, Date.now());
   const overview = { clusterAlarms: alerts.filter(isClusterAlert) };
-  return runWith((procedure) => (procedure === 'cluster.status' ? cluster : overview), 'cluster');
+  const responses: Record<string, object> = { 'cluster.status': cluster, 'cluster.history': history };
+  return runWith((procedure) => responses[procedure] ?? overview, 'cluster');
 }
 
 /** Changes the members in order. */
@@ -34,6 +40,20 @@ const commandsIn = (text: string): string[] => text.match(/(?<=^ {3})(Command|On
 it('succeeds when no member is known to be down', async () => {
   for (const alive of [true, null])
     assert.equal((await output(withMembers(pairWithWitness, {}, {}, { alive }))).isOk, true);
+});
+
+it('fails while history has only one copy, except during a rolling upgrade', async () => {
+  const [first, second] = historyOf(pairWithWitness).rows;
+  const withSingleCopy = (state: 'running' | 'outdated') =>
+    output(
+      pairWithWitness,
+      {},
+      { isRedundant: false, isUpToDate: false, rows: [first!, { ...second!, state, holders: ['gw-2'] }] },
+    );
+  const { isOk, text } = await withSingleCopy('running');
+  assert.equal(isOk, false);
+  assert.match(text, /^! {2}the history of gw-2 has only one copy, on gw-2$/m);
+  assert.equal((await withSingleCopy('outdated')).isOk, true);
 });
 
 it('fails when a member is down', async () => {

@@ -1,4 +1,5 @@
 /** A pair of gateways with a witness, and its possible states, as the admin API on the first gateway sees them. */
+
 import type { DepartureGoal } from '#domain/cluster/departure.ts';
 import type { Replacement } from '#domain/cluster/replacement.ts';
 import { rolesAfterRemoval } from '#domain/cluster/voters.ts';
@@ -8,6 +9,7 @@ import type {
   ClusterStatus,
   ClusterSummary,
 } from '#node/admin/features/system/cluster/cluster-types.ts';
+import type { HistoryStatus } from '#node/admin/features/system/history/history-status.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { countVoters } from '#node/cluster/membership/member/replacement-steps.ts';
 
@@ -197,4 +199,20 @@ export const newcomer = member('gw-4', { role: 'gateway', site: 'Bremen', versio
 export function glanceOf({ condition, generation, members, room }: ClusterStatus): ClusterSummary | null {
   const offline = { active: false, untilMs: null, changes: 0, upToDateAtMs: null, isStuck: false };
   return condition && { condition, generation, members, room, engineFault: '', offline };
+}
+
+/** Every gateway that is up has every history. */
+export function historyOf({ members }: ClusterStatus): HistoryStatus {
+  const gateways = members.filter(({ role }) => role !== 'witness');
+  const holders = gateways.filter(({ alive }) => alive !== false).map(({ name }) => name);
+  const rows = gateways.map(({ node, name, alive }) => {
+    return {
+      node,
+      name,
+      state: alive === false ? 'unreachable' : 'running',
+      holders,
+      copiedUntilMs: 0,
+    } as const;
+  });
+  return { isRedundant: holders.length > 1, isUpToDate: holders.length > 1, rows };
 }

@@ -11,8 +11,8 @@ import type { AdminServices } from '#node/admin/server/api/context.ts';
 import { planReplacement, toReplacementRow } from '#node/cluster/membership/member/replacement-steps.ts';
 import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import type { RunningWeb } from '../running-web.ts';
-import { leaving, pairWithWitness, replacementOf, withoutMember } from './cluster-states.ts';
 import { fakeDivergences } from './fake-divergences.ts';
+import { historyOf, leaving, pairWithWitness, replacementOf, withoutMember } from './cluster-states.ts';
 import { fakeDrill } from './fake-drill.ts';
 import { fakeEndpoints } from './fake-endpoints.ts';
 import { fakeServiceAddress } from './fake-service-address.ts';
@@ -61,6 +61,7 @@ function fakeMembership(state: FakeCluster, done: Done): AdminServices['cluster'
       const { cluster, replacing } = advance(state);
       return { ...cluster, replacement: replacing && toReplacementRow(cluster, replacing) };
     },
+    history: async () => historyOf(state.cluster),
     plan: async () => ['etcd 3.5.33 is started on 127.0.0.1:2379 and 127.0.0.1:2380'],
     init: async (by) => {
       state.cluster = pairWithWitness;

@@ -1,0 +1,180 @@
+/**
+ * Traces, decision records, report counts and pending CAs outlive every gateway that wrote them. Uses real gateways and
+ * a real etcd.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import type { MessagePage } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { MonthlyReport } from '#node/admin/features/monitoring/reports/reports-types.ts';
+import type {
+  DraftComparison,
+  Replay,
+  RuleHits,
+} from '#node/admin/features/policy/decisions/decisions-service.ts';
+import type { HistoryStatus } from '#node/admin/features/system/history/history-status.ts';
+import { listRecordFiles } from '#node/storage/decisions/record-file.ts';
+import { listDecisionFolders } from '#node/storage/history/copy-layout.ts';
+import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { filesContaining } from '#test/support/consensus/redactions.ts';
+import { assertFilesClassified } from '#test/support/gateway/file-fates.ts';
+import { type OpensslCa, opensslCa } from '#test/support/gateway/openssl-ca.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+
+const WITHIN_MS = 120_000;
+const ALICE = 'alice@ours.example';
+const ERASED = 'qzjxkvwq@partner.example';
+const SIGNERS = ['paul@partner.example', ERASED, 'pia@partner.example'];
+let cluster: ScratchCluster;
+let ca: OpensslCa;
+let expected: Awaited<ReturnType<typeof readHistory>>;
+const spoolIds: string[] = [];
+
+const eventually = (condition: () => boolean | Promise<boolean>) =>
+  until(condition, WITHIN_MS, () => cluster.output());
+
+async function receiveSigned(gateway: Gateway, from: string): Promise<void> {
+  ca.issue(from, from);
+  const mail = ca.signedMail({ by: from, from, to: ALICE, subject: 'hello' });
+  let reply = '';
+  await eventually(async () => {
+    reply = await submit(gateway.outsidePort, { from, to: [ALICE], mail }).catch(() => '');
+    return reply.startsWith('250');
+  });
+  spoolIds.push(reply.slice(reply.lastIndexOf(' ') + 1));
+  await gateway.arrival(ALICE, ({ text }) => text.includes(from));
+}
+
+const listPendingCas = (on: Gateway) =>
+  on.admin.query<{ id: string; mails: number }[]>('authorities.undecided');
+
+async function readHistory(on: Gateway) {
+  const { rows } = await on.admin.query<MessagePage>('mails.list', { search: '@partner.example' });
+  const replays = [];
+  for (const spoolId of spoolIds) {
+    const { recipients, missing } = await on.admin.mutate<Replay>('decisions.replay', { spoolId });
+    replays.push({ missing, recipients: recipients.map(({ gateway: _, ...replayed }) => replayed) });
+  }
+  return {
+    report: await on.admin.query<MonthlyReport>('reports.monthly', {}),
+    traces: rows.map(({ spoolId, state }) => `${spoolId} ${state}`),
+    replays,
+    comparison: await on.admin.mutate<DraftComparison>('decisions.compare', {}),
+    hits: (await on.admin.query<RuleHits>('decisions.hits', {})).rules,
+    pendingCas: await listPendingCas(on),
+  };
+}
+
+const awaitCopies = (on: Gateway) =>
+  eventually(async () => (await on.admin.query<HistoryStatus>('cluster.history')).isUpToDate);
+
+before(async () => {
+  ca = opensslCa('Partner');
+  cluster = await ScratchCluster.start();
+  const { first } = cluster;
+  await addDomain(first, 'ours.example');
+  await receiveSigned(first, SIGNERS[0]!);
+  await cluster.init();
+  const second = await cluster.join();
+  await cluster.whole(second);
+  await receiveSigned(first, SIGNERS[1]!);
+  await receiveSigned(second, SIGNERS[2]!);
+  const { version, published } = await first.admin.query<{ version: number; published: { book: RuleSet } }>(
+    'policy.state',
+  );
+  const hold = { name: 'Hold', when: { recipient: ALICE }, passes: [{ actions: [{ do: 'hold' }] }] };
+  await first.admin.mutate('policy.saveDraft', {
+    book: { ...published.book, rules: [hold, ...published.book.rules] },
+    version,
+  });
+  await eventually(async () => (await listPendingCas(first))[0]?.mails === SIGNERS.length);
+  await eventually(async () => (await readHistory(first)).traces.every((trace) => trace.endsWith(' sent')));
+  expected = await readHistory(first);
+  await awaitCopies(first);
+});
+after(async () => {
+  await cluster?.remove();
+  ca?.remove();
+});
+
+describe('the history of a pair', () => {
+  it('counts each message once while both gateways have it', async () => {
+    const { report, traces, replays, comparison, hits } = expected;
+    const hitCount = hits.reduce((sum, { messages }) => sum + messages, 0);
+    assert.deepEqual([report.incoming.total, traces.length, comparison.changed, hitCount], [3, 3, 3, 3]);
+    assert.deepEqual(
+      replays.flatMap(({ missing }) => missing),
+      [],
+    );
+    assert.deepEqual(await readHistory(cluster.gateways[1]!), expected);
+  });
+
+  it('survives the loss of the voter, including the time before the cluster was created', async () => {
+    const [first, second] = cluster.gateways as [Gateway, Gateway];
+    await awaitCopies(second);
+    await killWithEtcd(first);
+    await cluster.settled(second, ({ condition }) => condition === 'pair-apart');
+    assert.match(
+      (await cli(second.settingsFile, 'cluster')).out,
+      /^! {2}the history of gw-1 has only one copy, on gw-2$/m,
+    );
+    assert.deepEqual(await listPendingCas(second), expected.pendingCas);
+    await succeeds(
+      cli(second.settingsFile, 'cluster', 'recover', '--confirm-dead', 'gw-1', '--reason', 'lost'),
+    );
+    await cluster.alone(second);
+    assert.deepEqual(await readHistory(second), expected);
+  });
+
+  it('is handed on, with that of the former member, before a planned removal', async () => {
+    const second = cluster.gateways[1]!;
+    const third = await cluster.join('auto', second, { node: 'gw-1' });
+    await cluster.whole(third);
+    await succeeds(cli(second.settingsFile, 'cluster', 'switchover', '--reason', 'test'));
+    await cluster.whole(third);
+    const { out } = await succeeds(cli(third.settingsFile, 'cluster', 'remove', 'gw-2', '--dry-run'));
+    assert.match(out, /gw-2 hands its history .* over/);
+    assert.match(out, /only one copy, on gw-1,/);
+    await succeeds(cli(third.settingsFile, 'cluster', 'remove', 'gw-2', '--reason', 'test'));
+    await second.stop();
+    await cluster.alone(third);
+    assert.deepEqual(await readHistory(third), expected);
+    assertFilesClassified(third.layout);
+  });
+
+  it('loses an erased address in every copy', async () => {
+    const { admin, layout } = cluster.gateways[2]!;
+    const recordFiles = (): string[] =>
+      listDecisionFolders(layout)
+        .flatMap(listRecordFiles)
+        .map(({ path }) => path);
+    const filesBefore = recordFiles();
+    assert.notDeepEqual(await filesContaining(layout.historyCopies, ERASED), []);
+    await admin.mutate('erasure.erase', {
+      address: ERASED,
+      confirm: ERASED,
+      despiteWaiting: true,
+      reason: 'test',
+    });
+    for (const folder of [layout.historyCopies, layout.web])
+      await eventually(async () => (await filesContaining(folder, ERASED)).length === 0);
+    assert.notDeepEqual(recordFiles(), filesBefore);
+    assert.equal((await admin.mutate<DraftComparison>('decisions.compare', {})).mails, 2);
+  });
+
+  it("activates the signers' certificates of both former gateways when their CA is trusted", async () => {
+    const { admin } = cluster.gateways[2]!;
+    const file = { fileName: 'root.pem', base64: ca.root.toString('base64'), reason: 'test' };
+    const { entries } = await admin.mutate<{ entries: { id: string }[] }>('certificates.import', file);
+    await admin.mutate('certificates.setTrust', { id: entries[0]?.id, trust: 'trusted', reason: 'test' });
+    const isKnown = async (search: string): Promise<boolean> =>
+      (await admin.query<{ rows: unknown[] }>('certificates.list', { search })).rows.length > 0;
+    for (const signer of [SIGNERS[0]!, SIGNERS[2]!]) await eventually(() => isKnown(signer));
+    assert.equal(await isKnown(ERASED), false);
+  });
+});

@@ -1,0 +1,328 @@
+/** History replication between admin servers in one process, with real stores and without a network. */
+import assert from 'node:assert/strict';
+import { appendFileSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, it } from 'node:test';
+import { Lock } from '#domain/kernel/lock.ts';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
+import { addressDigest, type ErasedAddress } from '#domain/users/erasure/pseudonym.ts';
+import { spoolIdFromTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
+import { openLocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import { buildProtectionSummary } from '#node/admin/features/monitoring/reports/cluster-reports.ts';
+import { createLocalReports, reportHandlers } from '#node/admin/features/monitoring/reports/local-reports.ts';
+import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
+import { recordJobs } from '#node/admin/features/policy/records/record-jobs.ts';
+import { describeHistory, isHandedOver } from '#node/admin/features/system/history/history-status.ts';
+import { openHistory } from '#node/admin/features/system/history/open-history.ts';
+import { createRetention } from '#node/admin/features/system/retention/retention.ts';
+import { createLocalErasure } from '#node/admin/features/users/erasure/local-erasure.ts';
+import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
+import { createWebKeysClient } from '#node/pki/keys/client.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+import { listRecordFiles, readRecordLines } from '#node/storage/decisions/record-file.ts';
+import { createRecordWriter } from '#node/storage/decisions/record-writer.ts';
+import { listDecisionFolders } from '#node/storage/history/copy-layout.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+import { filesContaining } from '#test/support/consensus/redactions.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { journals } from '#test/support/node/admin/server/trace-fixture.ts';
+
+/** Shares no text with anything else, so that compression cannot hide it. */
+const MARKER = 'qzjxkvwq';
+const isInternal = (address: string): boolean => address.endsWith('@example.org');
+const { signal } = new AbortController();
+
+type Gateway = Awaited<ReturnType<typeof start>>;
+
+let stage: RealParts;
+/** Their sites, by node id. */
+let members: Map<string, string>;
+let admitted: Set<string>;
+let running: Map<string, Gateway>;
+let erasures: ErasedAddress[];
+let transferredBytes: number;
+
+beforeEach(async () => {
+  stage = await realParts();
+  [members, admitted, running, erasures, transferredBytes] = [new Map(), new Set(), new Map(), [], 0];
+});
+afterEach(async () => {
+  for (const gateway of running.values()) await gateway.stop();
+  await stage.stop();
+});
+
+async function start(node: string, { site = '', folder = node } = {}) {
+  members.set(node, site);
+  admitted.add(node);
+  const { decisionsPublicKey, keysDecisionsSocket, root } = stage.parts.layout;
+  const layout = { ...dataLayout(join(root, folder)), decisionsPublicKey, keysDecisionsSocket };
+  mkdirSync(layout.trace, { recursive: true });
+  const models = {
+    gateways: {
+      get signers() {
+        return [...admitted].map((id) => ({ node: id }));
+      },
+      findMember: (id: string) => ({ site: members.get(id) }),
+    },
+    erasures: { all: () => erasures.map((erased) => ({ erased, inProgress: null })) },
+  };
+  const gateways = {
+    self: () => ({ node, name: node }),
+    queryAll: (query: (node: string, isOutdated: boolean) => Promise<unknown>) =>
+      Promise.all(
+        [...members.keys()]
+          .filter((id) => id !== node)
+          .map(async (id) => ({ node: id, name: id, response: await query(id, false) })),
+      ),
+  };
+  async function adminRequest(id: string, query: string): Promise<string | null> {
+    const response = JSON.stringify((await running.get(id)?.serve(JSON.parse(query))) ?? null);
+    if (query.includes('history-read')) transferredBytes += response.length;
+    return response;
+  }
+  const deps = { ...stage.parts, layout, models, gateways, peerProxy: { adminRequest } };
+  const history = openHistory(deps as never);
+  const traces = await openLocalTraces(layout, deps.log, {} as never, isInternal, history.currentNode);
+  const tally = await openReportTally(layout, deps.log, { isInternal, timeZone: 'UTC' });
+  const removal = {
+    ...deps,
+    traces,
+    tally,
+    removalLock: new Lock(),
+    alertMonitor: { scrub() {}, expire() {} },
+  };
+  const reader = { run: (_: string, request: never) => recordJobs(layout).erase(request) };
+  const erasure = createLocalErasure({ ...removal, reader } as never);
+  await erasure.erase();
+  const settings = structuredClone(deps.settings);
+  const retention = createRetention({ ...removal, settings, clock: { uncertainty: () => null } } as never);
+  const replication = history.replicate({
+    ...removal,
+    counts: tally,
+    retention,
+    appliedErasures: erasure.applied,
+  });
+  const localReports = createLocalReports(tally, () => null);
+  const gateway = {
+    layout,
+    history,
+    erase: erasure.erase,
+    serve: createPeerRequestDispatcher([...replication.peerHandlers, ...reportHandlers(localReports)]),
+    async poll(): Promise<void> {
+      await replication.job.run(signal);
+      await replication.idle();
+    },
+    expire(days: number): Promise<void> {
+      Object.assign(settings.protect, { tracesKeptDays: days, decisionsKeptDays: days });
+      return retention.poll(signal);
+    },
+    /** Traces an encrypted message and records its decision. */
+    async deliver(name: string, atMs = Date.now() - HOUR_MS): Promise<string> {
+      const sender = `${name}@example.org`;
+      const spoolId = traceMessage(layout.trace, sender, atMs);
+      const options = { publicKeyPath: decisionsPublicKey, nowMs: () => atMs, onError: assert.ifError };
+      const writer = createRecordWriter({ folder: layout.decisions, ...options });
+      for (const line of [{ atMs, sender }, { atMs }]) writer.write(JSON.stringify(line));
+      await writer.close();
+      return spoolId;
+    },
+    async find(search = ''): Promise<string[]> {
+      const { sources } = await traces.handleQuery({
+        ask: 'find',
+        search,
+        state: null,
+        before: null,
+        limit: 100,
+      });
+      return sources.flatMap(({ moments }) => moments.map(spoolIdFromTimeKey)).sort();
+    },
+    async recordedSenders(): Promise<string[]> {
+      const keys = createWebKeysClient(layout);
+      const lines = [];
+      for (const { path } of listDecisionFolders(layout).flatMap(listRecordFiles))
+        lines.push(...(await readRecordLines(path, (box) => keys.openDecisionFileKey({ box }))));
+      keys.close();
+      return lines.flatMap((line) => JSON.parse(line).sender?.split('@')[0] ?? []).sort();
+    },
+    async countEncrypted(): Promise<number> {
+      const reportDeps = { ...deps, localReports, listHistoryCopies: history.listCopies };
+      return (await buildProtectionSummary(reportDeps as never, '7d')).outgoing.smime;
+    },
+    holders: async (): Promise<string[]> =>
+      describeHistory(await history.survey()).rows.map((row) => `${row.node}: ${row.holders.join(' ')}`),
+    async stop(): Promise<void> {
+      running.delete(node);
+      await Promise.all([traces.close(), tally.close()]);
+    },
+    async leave(): Promise<void> {
+      await gateway.stop();
+      members.delete(node);
+    },
+  };
+  running.set(node, gateway);
+  return gateway;
+}
+
+function traceMessage(folder: string, sender: string, atMs: number): string {
+  const spoolId = newSpoolId('gw', 1, atMs);
+  const append = (journal: string, record: object): void =>
+    appendFileSync(join(folder, `${journal}.jsonl`), `${JSON.stringify({ ...record, atMs })}\n`);
+  append('receive', { ...journals.receive[0], spoolId, sender });
+  append('protect', { ...journals.protect[0], spoolId, sender });
+  for (const sent of journals.send) append('send', { ...sent, traceId: spoolId });
+  return spoolId;
+}
+
+async function pollAll(): Promise<void> {
+  for (const gateway of running.values()) await gateway.poll();
+}
+
+function erase(name: string): void {
+  const digests = [addressDigest('salt', `${name}@example.org`)];
+  erasures.push({
+    pseudonym: `erased-${erasures.length}@example.org`,
+    salt: 'salt',
+    digests,
+    untilMs: Date.now(),
+  });
+}
+
+it('keeps a copy at the other site, and hands it on until no original gateway is left', async () => {
+  const originals = [
+    await start('a', { site: '1' }),
+    await start('b', { site: '1' }),
+    await start('c', { site: '2' }),
+  ];
+  const ids = [];
+  for (const [index, gateway] of originals.entries()) ids.push(await gateway.deliver(`user${index}`));
+  assert.deepEqual(await originals[0]!.holders(), ['a: a', 'b: b', 'c: c']);
+  await pollAll();
+  assert.match((await originals[0]!.holders()).join(), /^a: a c,b: b c,c: [ab] c$/);
+  for (const [index, gateway] of originals.entries()) {
+    await gateway.leave();
+    const successor = await start(`new-${index}`, { site: index < 2 ? '1' : '2' });
+    assert.equal(describeHistory(await successor.history.survey()).isRedundant, false);
+    await pollAll();
+    assert.equal(describeHistory(await successor.history.survey()).isUpToDate, true);
+    assert.equal(await successor.countEncrypted(), 3);
+  }
+  for (const gateway of running.values()) {
+    assert.deepEqual(await gateway.find(), ids.toSorted());
+    assert.deepEqual(await gateway.recordedSenders(), ['user0', 'user1', 'user2']);
+  }
+});
+
+it('copies what only the index still has, then only changes, and nothing when idle', async () => {
+  const a = await start('a');
+  for (let n = 0; n < 600; n++)
+    traceMessage(a.layout.trace, `user${n}@example.org`, Date.now() - HOUR_MS - n);
+  await Promise.all([a.find(), a.countEncrypted()]);
+  for (const path of readdirSync(a.layout.trace).map((name) => join(a.layout.trace, name)))
+    writeFileSync(path, '\n'.repeat(statSync(path).size));
+  await (await start('b')).poll();
+  assert.ok(transferredBytes > 1024 * 1024, 'several pages');
+  await running.get('b')!.stop();
+  const b = await start('b');
+  transferredBytes = 0;
+  await b.poll();
+  assert.equal(transferredBytes, 0);
+  await a.deliver('late');
+  assert.equal(isHandedOver(await a.history.survey(), Date.now() + HOUR_MS), false);
+  await b.poll();
+  assert.equal(isHandedOver(await a.history.survey(), Date.now() + HOUR_MS), true);
+  assert.ok(transferredBytes < 20_000, `${transferredBytes} bytes`);
+  await a.leave();
+  assert.equal(await b.countEncrypted(), 601);
+  for (const name of ['user0', 'user599', 'late'])
+    assert.equal((await b.find(`${name}@example.org`)).length, 1);
+});
+
+it('takes nothing from a gateway that has not applied an erasure, and erases every copy', async () => {
+  const a = await start('a');
+  const b = await start('b');
+  await a.deliver(MARKER);
+  await b.poll();
+  await a.deliver(MARKER, Date.now() - 1000);
+  const kept = await a.deliver('kept', Date.now() - 2000);
+  erase(MARKER);
+  await b.erase();
+  await b.poll();
+  assert.deepEqual([await b.recordedSenders(), await filesContaining(b.layout.root, MARKER)], [[], []]);
+  await a.erase();
+  await b.poll();
+  assert.deepEqual([await b.recordedSenders(), await filesContaining(b.layout.root, MARKER)], [['kept'], []]);
+  assert.deepEqual(await b.find('kept@example.org'), [kept]);
+  assert.equal(listDecisionFolders(b.layout).flatMap(listRecordFiles).length, 3, 'each file once');
+});
+
+it('does not bring back expired records from a gateway that still has them', async () => {
+  const a = await start('a');
+  const b = await start('b');
+  await a.deliver(MARKER, Date.now() - 9 * DAY_MS);
+  const recent = await a.deliver('recent');
+  await b.expire(7);
+  await b.poll();
+  assert.deepEqual([await b.find(), await b.recordedSenders()], [[recent], ['recent']]);
+  assert.deepEqual(await filesContaining(b.layout.root, MARKER), []);
+});
+
+it('expires the copy of a former gateway, except its counts', async () => {
+  const a = await start('a');
+  const b = await start('b');
+  await a.deliver(MARKER, Date.now() - 3 * DAY_MS);
+  await b.poll();
+  await a.leave();
+  await b.expire(2);
+  assert.deepEqual([await b.recordedSenders(), await filesContaining(b.layout.root, MARKER)], [[], []]);
+  assert.equal(await b.countEncrypted(), 1);
+});
+
+it('counts a removed gateway once when it joins again with its data folder', async () => {
+  const a = await start('a');
+  const b = await start('b');
+  await a.deliver('before');
+  await b.poll();
+  await a.deliver('uncopied', Date.now() - 1000);
+  await a.leave();
+  await start('a-again', { folder: 'a' });
+  assert.equal(await b.countEncrypted(), 2);
+  await pollAll();
+  assert.deepEqual(await b.holders(), ['a-again: a-again b', 'b: a-again b']);
+  await running.get('a-again')!.leave();
+  assert.deepEqual([await b.countEncrypted(), await b.recordedSenders()], [2, ['before', 'uncopied']]);
+});
+
+it('vouches for a copy only if it was up to date when its gateway went away', async () => {
+  const a = await start('a');
+  const c = await start('c');
+  await c.poll();
+  await a.stop();
+  await c.poll();
+  const listFinal = async (on: Gateway) =>
+    (await on.history.listCopies()).filter(({ origin }) => origin === 'a').map(({ isFinal }) => isFinal);
+  assert.deepEqual(await listFinal(c), [true]);
+  const restarted = await start('a');
+  await c.poll();
+  await c.stop();
+  await restarted.leave();
+  const returned = await start('c');
+  await returned.poll();
+  assert.deepEqual(await listFinal(returned), [false]);
+});
+
+it('hands on the traces that release 0.3.0 pushed, but not those of another cluster', async () => {
+  const a = await start('a');
+  const b = await start('b');
+  admitted.add('old');
+  const [pushed] = ['old', 'foreign'].map((origin) => {
+    const folder = join(a.layout.traceReplicas, origin);
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, 'send.at'), '1.1');
+    return traceMessage(folder, 'anna@example.org', Date.now() - HOUR_MS);
+  });
+  await pollAll();
+  assert.deepEqual(await b.holders(), ['a: a b', 'b: a b', 'old: a b']);
+  await a.leave();
+  rmSync(a.layout.root, { recursive: true });
+  assert.deepEqual(await b.find(), [pushed]);
+});
