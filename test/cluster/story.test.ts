@@ -5,13 +5,14 @@
  */
 
 import assert from 'node:assert/strict';
-import { globSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { REQUEST_HEADER } from '#node/admin/server/api/request-guard.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+import { filesContaining } from '#test/support/consensus/redactions.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
 import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
@@ -148,11 +149,11 @@ describe('a cluster of three', () => {
       const names = await ledger.vault.names('data-key/person/').finally(() => ledger.close());
       return names.includes(`data-key/person/${ALICE}`);
     };
-    const hasTraces = ({ layout }: Gateway): boolean =>
-      globSync([join(layout.trace, '*.jsonl'), join(layout.traceReplicaIndexes, '*/*.{log,ldb}')]).some(
-        (path) => readFileSync(path).includes(ALICE),
-      );
-    assert.deepEqual([await hasDataKey(third), hasTraces(third)], [true, true]);
+    const hasTraces = async ({ layout }: Gateway): Promise<boolean> => {
+      const folders = [layout.trace, layout.traceReplicaIndexes].filter((folder) => existsSync(folder));
+      return (await Promise.all(folders.map((folder) => filesContaining(folder, ALICE)))).flat().length > 0;
+    };
+    assert.deepEqual([await hasDataKey(third), await hasTraces(third)], [true, true]);
     await third.stop();
     await second.admin.mutate('erasure.erase', {
       address: ALICE,
@@ -164,7 +165,7 @@ describe('a cluster of three', () => {
     for (const gateway of [first, second, third]) {
       const isGone = async (): Promise<boolean> =>
         !(await hasDataKey(gateway)) &&
-        !hasTraces(gateway) &&
+        !(await hasTraces(gateway)) &&
         (await gateway.admin.query<{ total: number }>('certificates.list', { search: ALICE })).total === 0;
       await until(isGone, APPEARS_MS, () => cluster.output());
     }

@@ -71,7 +71,7 @@ export function createLocalErasure({
     const unapplied = erasures.filter((erased) => !progress.done.includes(erased.pseudonym));
     if (unapplied.length > 0) applied = null;
     if (erasures.length > 0) await scrubFiles(erasures, unapplied);
-    applied ??= digestApplied();
+    applied = digestApplied();
   }
 
   /** Omits those of an event log that this data folder had before it joined the cluster. */
