@@ -36,6 +36,9 @@ const KEPT: Readonly<Record<string, { readonly mail: number; readonly change: nu
   'trace/': { mail: 3000, change: 500 },
   'web/trace-index/': { mail: 5000, change: 0 },
   'web/report-counts/': { mail: 300, change: 0 },
+  'web/trace-copies/': { mail: 5000, change: 0 },
+  'web/report-copies/': { mail: 300, change: 0 },
+  'history/': { mail: 2000, change: 0 },
   'decisions/records/': { mail: 2000, change: 0 },
   'ledger/log/': { mail: 0, change: 4000 },
 };

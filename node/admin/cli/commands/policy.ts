@@ -340,7 +340,7 @@ const EFFECTS: Readonly<Record<Comparison['groups'][number]['effect'], string>> 
 };
 
 const describeUnreachable = (name: string): string =>
-  `!  ${name} is not responding: its messages are missing here.`;
+  `!  ${name} is not responding: its messages may be missing here.`;
 
 const formatLossWarnings = ({ lost: { encryption, signature, scan } }: Comparison): string[] =>
   Object.entries({ encrypted: encryption, signed: signature, 'scanned for viruses': scan })

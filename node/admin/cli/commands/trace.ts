@@ -413,5 +413,5 @@ const formatReplay = ({
     result.asked.map(formatRuleEvaluation),
   ]),
   missing.map((recipient) => `${recipient}: this decision was not recorded, or its record no longer exists`),
-  unreachableGateways.map((name) => `!  ${name} is not responding: its records are missing here.`),
+  unreachableGateways.map((name) => `!  ${name} is not responding: its records may be missing here.`),
 ];

@@ -1,7 +1,7 @@
 /** Reports on message encryption in the admin API. */
 import type { ReportCounts, ReportDirection } from './report-methods.ts';
 
-/** A gateway's messages in this period are missing from the counts. */
+/** A gateway's messages in this period are, or may be, missing from the counts. */
 export interface ReportGap {
   /** `unreachable` includes gateways of an earlier version. `no-records`: the traces were gone before they were counted. */
   readonly kind: 'unreachable' | 'no-records' | 'removed';
