@@ -14,12 +14,12 @@ import { actionProps } from '#ui/components/buttons.tsx';
 import { PageHeader, Surface } from '#ui/components/layout.tsx';
 import { ButtonLink } from '#ui/components/links.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
-import { useOtherGateways } from '#ui/components/other-gateways.tsx';
 import { type Period, PeriodSelect } from '#ui/components/period-select.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import { PendingNotice, PublicRootsNotice } from '#ui/pages/certificates/trust-notices.tsx';
 import { AlertLink, AlertList } from '#ui/pages/system/alerts/alert-text.tsx';
+import { useOtherGateways } from '#ui/pages/system/alerts/other-gateways.tsx';
 import { BackupCard } from '#ui/pages/system/backup/backup-status.tsx';
 import { useSetup } from '#ui/pages/system/setup/use-setup.ts';
 import { ChecklistCard } from './checklist-card.tsx';
@@ -86,9 +86,11 @@ export function OverviewPage() {
 function Health({ overview: { status, alarms: alerts } }: { overview: Overview }) {
   const { t } = useTranslation();
   const demoNote = status.tryOut ? t('overview.tryOut') : undefined;
-  const troubled = useOtherGateways({ topic: 'status' }).flatMap(({ name, counts }) =>
-    counts?.alerts ? [{ name, count: counts.alerts }] : [],
-  );
+  const troubled = useOtherGateways({ topic: 'status' }).filter(({ name, counts, isOutdated }) => {
+    // A gateway that is down has an alert here already.
+    const isRunning = status.cluster?.members.some((member) => member.name === name && member.alive);
+    return counts ? counts.alerts !== 0 : isRunning && !isOutdated;
+  });
   if (status.hasMailDomain && alerts.length === 0 && troubled.length === 0)
     return (
       <Notice tone="good" title={t('overview.healthy')}>
@@ -98,9 +100,11 @@ function Health({ overview: { status, alarms: alerts } }: { overview: Overview }
   return (
     <>
       {demoNote && <Notice tone="calm">{demoNote}</Notice>}
-      {troubled.map((gateway) => (
-        <Notice key={gateway.name} tone="warn" title={t('otherGateways.hasAlerts', gateway)} compact>
-          {t('otherGateways.details')}
+      {troubled.map(({ name, counts }) => (
+        <Notice key={name} tone="warn">
+          {counts
+            ? `${t('otherGateways.hasAlerts', { name, count: counts.alerts ?? 0 })}. ${t('otherGateways.details')}`
+            : t('otherGateways.unreachable', { name })}
         </Notice>
       ))}
       {!status.hasMailDomain && (

@@ -23,10 +23,10 @@ import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
-import { OtherGatewaysNotice } from '#ui/components/other-gateways.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
 import { Caption, Hint, StatusBadge } from '#ui/components/text.tsx';
+import { OtherGatewaysNotice } from '#ui/pages/system/alerts/other-gateways.tsx';
 import {
   type DeviceAction,
   DeviceActionDialog,

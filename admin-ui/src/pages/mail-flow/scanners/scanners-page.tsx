@@ -8,12 +8,12 @@ import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { PageHeader } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
-import { OtherGatewaysNotice } from '#ui/components/other-gateways.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import type { Field } from '#ui/components/record.ts';
 import { type RecordList, RecordTable } from '#ui/components/record-list.tsx';
 import { Caption, StatusBadge } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
+import { OtherGatewaysNotice } from '#ui/pages/system/alerts/other-gateways.tsx';
 import {
   SaveNote,
   SourceNotice,

@@ -17,7 +17,6 @@ import { Card, EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx'
 import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
-import { OtherGatewaysNotice } from '#ui/components/other-gateways.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import {
   BodyText,
@@ -30,6 +29,7 @@ import {
 } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
+import { OtherGatewaysNotice } from '#ui/pages/system/alerts/other-gateways.tsx';
 import { WithSettings } from '#ui/pages/system/settings/settings-change.tsx';
 import { PartnerTls } from './partner-tls.tsx';
 import { TlsMethod } from './tls-method.tsx';

@@ -14,13 +14,13 @@ import { dialogTexts, ReasonButton } from '#ui/components/form-dialog.tsx';
 import { PageHeader, Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
-import { OtherGatewaysNotice } from '#ui/components/other-gateways.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { SidePanel } from '#ui/components/side-panel.tsx';
 import { BodyText, Hint, LongText, RowTitle, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { AlertLink, AlertList, alertText } from './alert-text.tsx';
 import { type Channel, ChannelDialog, ChannelTable } from './channel.tsx';
+import { OtherGatewaysNotice } from './other-gateways.tsx';
 
 const REFRESH_MS = 15_000;
 

@@ -4,8 +4,8 @@ import { useTranslation } from 'react-i18next';
 import type { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { formatNumber } from './format.tsx';
-import { Notice } from './notice.tsx';
+import { formatNumber } from '#ui/components/format.tsx';
+import { Notice } from '#ui/components/notice.tsx';
 
 const REFRESH_MS = 15_000;
 
