@@ -20,6 +20,8 @@ import { type RecallLinks, recallButtons } from './recall-notices.ts';
 export type RecipientOutcome = Outcome & {
   /** The password for attachments that were delivered separately through webmail. */
   readonly files?: NoticePassword;
+  /** A new PDF password whose message was not sent. Later messages use it, and do not disclose it. */
+  readonly futurePassword?: DisclosedPassword;
   /** The codes that open the copy in the recipient's account as well as the password does. */
   readonly codes?: readonly ('sms' | 'email')[];
 };
@@ -146,9 +148,10 @@ function listDisclosedPasswords({ recipients }: SenderNotice): {
     password?.kind === 'disclosed';
   const passwordsByKind = (kind: 'pdf' | 'webmail'): NoticePassword[] =>
     recipients.flatMap(({ outcome }) => (outcome.kind === kind ? [outcome.password] : []));
+  const futurePasswords = recipients.map(({ outcome }) => outcome.futurePassword);
   const filePasswords = recipients.map(({ outcome }) => outcome.files);
   return {
-    pdfPasswords: passwordsByKind('pdf').filter(isDisclosed),
+    pdfPasswords: [...passwordsByKind('pdf'), ...futurePasswords].filter(isDisclosed),
     mailboxPasswords: [...passwordsByKind('webmail'), ...filePasswords].filter(isDisclosed),
   };
 }
@@ -182,10 +185,15 @@ function recipientText(
   outcome: RecipientOutcome,
 ): string {
   const t = noticeTexts(language);
-  const { files, codes = [] } = outcome;
+  const { files, futurePassword, codes = [] } = outcome;
+  const futureLines = futurePassword
+    ? [`${t('sender.futurePdf')} ${passwordText(language, futurePassword)}`]
+    : [];
   const fileLines = files ? [`${t('sender.files')} ${passwordText(language, files, timeZone)}`] : [];
   const byCode = codes.map((method) => t(`sender.alsoByCode.${method}`));
-  return [address, outcomeText(language, outcome, timeZone), ...fileLines, ...byCode].join('\n    ');
+  return [address, outcomeText(language, outcome, timeZone), ...futureLines, ...fileLines, ...byCode].join(
+    '\n    ',
+  );
 }
 
 function outcomeText(language: Language, outcome: RecipientOutcome, timeZone?: string): string {

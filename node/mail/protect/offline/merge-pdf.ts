@@ -103,7 +103,7 @@ async function mergePair(source: NewEvent, conflicts: Conflicts, log: MergeLog):
   }
 }
 
-/** Has the sender told which of the two passwords applies, unless they are not meant to know it. */
+/** Requests a notice with the password that applies, unless the sender is not meant to know it. */
 async function requestConflictNotice(source: NewEvent, at: number, log: MergeLog): Promise<NewEvent[]> {
   const current = currentPassword(foldStream(pdfPairDecider, await log.read(source.stream)), at);
   const { delivery } = foldStream(pdfPolicySetting, await log.read(pdfPolicySetting.stream));

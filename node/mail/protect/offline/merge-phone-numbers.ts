@@ -1,6 +1,6 @@
 /**
  * Merges the mobile numbers that senders gave in subjects. As with a majority, a sender's number never replaces another.
- * The sender was told that it had been saved, and is notified if it is dropped.
+ * The sender has had a notice that it was saved, and gets another if it is dropped.
  */
 import type { NewEvent } from '#consensus/event-log.ts';
 import { decodeEvent, foldStream } from '#domain/kernel/decider.ts';

@@ -88,7 +88,7 @@ export function createPdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHa
       const link = buildLink(models, pair, version, request);
       const reply = portalUrl === null ? null : await buildReplyLink(keys, portalUrl, link);
       const stream = pdfPairStream(pair.sender, pair.recipient);
-      // Nobody has been told a password whose first message is still deferred.
+      // Nobody knows a password whose first message is still deferred.
       const isUndisclosed = origin === 'made' && ports.state?.reasons.has(spoolId) === true;
       const isNew = spoolId === request.spoolId || (isUndisclosed && !isAnySender(pair.sender));
       const isInDoubt =

@@ -192,8 +192,11 @@ function toRecipientOutcome(
       ? { kind: 'registration', until: deferral.untilMs }
       : { kind: 'waiting' };
   }
-  if (quarantined) return { kind: 'held' };
-  if (bounced) return { kind: 'returned' };
+  if (quarantined || bounced) {
+    const password = pdf && describePdfPassword(pdf);
+    const future = password?.kind === 'disclosed' && { futurePassword: password };
+    return { kind: quarantined ? 'held' : 'returned', ...future };
+  }
   const outgoingCopy = copies.find(({ copy }) => copy.deliverTo === recipient) ?? copies.at(-1);
   if (!outgoingCopy) return { kind: 'deleted' };
   const files = outgoingCopy.copy.linksFiles && mailbox ? { files: describeMailboxPassword(mailbox) } : {};

@@ -37,6 +37,21 @@ describe('the notice to a sender', () => {
     assert.doesNotMatch(noticeOf({ kind: 'inside' }).text, /not encrypted|unencrypted/i);
   });
 
+  it('names a password by its date if it may not be the last one', () => {
+    const { text } = noticeOf({
+      kind: 'pdf',
+      password: { kind: 'dated', issuedAtMs: Date.UTC(2026, 10, 23, 9, 5) },
+    });
+    assert.match(text, /the one that was issued on 23 November 2026.*09:05/);
+    assert.doesNotMatch(text, /last time/);
+  });
+
+  it('discloses a new PDF password even if its message was bounced', () => {
+    const futurePassword = { kind: 'disclosed', text: 'k7qm-2xwd', isRenewed: false } as const;
+    const { text } = noticeOf({ kind: 'returned', futurePassword });
+    assert.match(text, /Not sent.*future PDF files\. Password: k7qm-2xwd.*by phone/s);
+  });
+
   it('says that a code opens the message too, and asks for digits without spaces only for a PDF', () => {
     const password = { kind: 'disclosed', text: '0123456789', isRenewed: false } as const;
     const { text } = noticeOf({ kind: 'webmail', password, codes: ['email'] });
