@@ -118,6 +118,15 @@ it('reports a crash of a gateway and of a process, but no planned restart', asyn
   assert.doesNotMatch((await cli(standby.settingsFile, 'status')).out, /crash/i);
 });
 
+it('reports a short loss of contact', async () => {
+  const { pid } = readLockHolder(standby.layout.root, 'peer')!;
+  const isNoticed = (): boolean =>
+    /"kind":"unreachable"[^}]*"untilMs":null/.test(readFileSync(voter.layout.incidents, 'utf8'));
+  process.kill(pid, 'SIGSTOP');
+  await until(isNoticed, WITHIN_MS, () => cluster.output()).finally(() => process.kill(pid, 'SIGCONT'));
+  await expectIncidents('Gateways lost contact with each other: gw-1, gw-2');
+});
+
 it('reports an outage of both gateways once', async () => {
   await Promise.all([voter, standby].map(killWithEtcd));
   await Promise.all([voter.start(), standby.start()]);
