@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import type { ChangedEntry } from '#domain/admin/setup/settings-record.ts';
 import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
+import { mapStrings } from '#domain/users/erasure/mentions.ts';
 import { ENTRY_NAMES } from '#node/platform/config/declared-settings.ts';
 import { settingsFilePath } from '#node/platform/config/edit-settings.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -65,11 +66,15 @@ export function saveFileEdits(layout: StateLayout, state: FileEditsState): void 
     writeDurable(layout.settingsFileRecord, JSON.stringify(state));
 }
 
+/** A URL's query may hold a token. Nobody is asked before an edit is recorded, and an event cannot be withdrawn. */
+const withoutQuery = (value: string): string =>
+  URL.parse(value)?.host ? value.replace(/\?.+/s, '?***') : value;
+
 /** Throws SettingsError if the text is not YAML. */
 export function takeSnapshot(text: string): FileSnapshot {
   const yaml = readYaml(text, { isLenient: true });
   if ('problems' in yaml) throw new SettingsError(yaml.problems.map(({ message }) => message).join('\n'));
-  const withUnits = parseWrittenSettings(text);
+  const withUnits = mapStrings(parseWrittenSettings(text), withoutQuery);
   const entries: FileSnapshot['entries'] = {};
   for (const name of ENTRY_NAMES) {
     const path = name.split('.');

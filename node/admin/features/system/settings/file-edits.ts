@@ -121,9 +121,9 @@ export function detectFileEdits(deps: FileDeps): void {
   for (const [version, group] of byVersion) {
     const { atMs } = group[0]!;
     const cause = `edited, and first loaded by ${group.map(({ name }) => name).join(', ')}`;
-    if (version === previous.recorded.version) continue;
-    if (version === file?.version) state = withEdit(state, file, atMs, cause);
-    else if (version !== previous.unknownVersion)
+    if (version === previous.recorded.version) state = { ...state, unknownVersion: null };
+    else if (version === file?.version) state = withEdit(state, file, atMs, cause);
+    else if (version !== state.unknownVersion)
       state = { ...withPending(state, [UNKNOWN_EDIT], atMs, cause), unknownVersion: version };
   }
   saveFileEdits(deps.layout, state);

@@ -5,6 +5,7 @@ import type { ChangedEntry } from '#domain/admin/setup/settings-record.ts';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { parseQuantity } from '#domain/kernel/text/quantity.ts';
 import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
+import { mapStrings } from '#domain/users/erasure/mentions.ts';
 import { ENTRY_NAMES, getManagingRole, isShareable } from '#node/platform/config/declared-settings.ts';
 import type { SettingsDraft } from '#node/platform/config/edit-settings.ts';
 import { isPlainObject } from '#node/platform/config/entry-paths.ts';
@@ -17,16 +18,25 @@ import type { SettingsEntry } from './settings-types.ts';
 export const withoutPasswords = (text: string): string =>
   text.replace(/(?<=\/\/)[^\s/]+@|[^\s/:@'"]+:[^\s/@]+@/g, '***@');
 
+/** For a single value, in which a password may also contain a space, a slash or an at sign. */
+function withoutCredentials(value: string): string {
+  // The host of a valid URL must stay visible, whatever follows it.
+  return URL.parse(value)?.host
+    ? value.replace(/^([^/]*\/\/)[^/\\?#]*@/, '$1***@')
+    : value.replace(/^([^/:]*:\/\/)?[^:]*:.*@/s, '$1***@');
+}
+
 /** Empty for undefined. */
 export const toYaml = (value: unknown): string =>
   value === undefined ? '' : stringify(value, { lineWidth: 0, aliasDuplicateObjects: false }).trimEnd();
 
-export const formatValue = (value: unknown): string => withoutPasswords(toYaml(value));
+export const formatValue = (value: unknown): string =>
+  withoutPasswords(toYaml(mapStrings(value, withoutCredentials)));
 
 function toJson(name: string, value: unknown): string {
   const key = name.split('.').at(-1) ?? '';
   const maskPasswords = (part: unknown): unknown =>
-    typeof part === 'string' ? withoutPasswords(part) : part;
+    typeof part === 'string' ? withoutPasswords(withoutCredentials(part)) : part;
   const toNumeric = (part: unknown): unknown =>
     (typeof part === 'string' && parseQuantity(key, part)) || part;
   return (

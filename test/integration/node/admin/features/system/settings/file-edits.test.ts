@@ -84,6 +84,36 @@ it('reports a version that was loaded, but replaced before it could be compared'
   assert.match(entry?.after ?? '', /Unknown/);
 });
 
+it('reports such a version each time that it is loaded', async () => {
+  for (const count of [1, 2]) {
+    edit(SECOND);
+    start('send');
+    edit(FIRST);
+    assert.equal((await pollEdits()).length, count);
+    start('send');
+    assert.equal((await pollEdits()).length, count);
+  }
+});
+
+it('leaves out a password with any characters, and a token in a query, but no host', async () => {
+  edit(`${FIRST}alarms: { pageUrl: "https://u:hunter hunter@a.example/" }
+fetch: { proxy: { url: "http://proxy.example", dnsOverHttps: "https://b.example/q?token=hunter:x@y" } }
+send:
+  routes:
+    - { domain: one.example, host: "smtp://u:hunter/hunter@c.example" }
+    - { domain: two.example, host: "u:hunter@hunter@d.example" }
+`);
+  start('send');
+  const recorded = JSON.stringify(await pollEdits());
+  assert.doesNotMatch(recorded, /hunter/);
+  assert.deepEqual(recorded.match(/\b[a-d]\.example/g)?.sort(), [
+    'a.example',
+    'b.example',
+    'c.example',
+    'd.example',
+  ]);
+});
+
 it("records neither the gateway's own change nor its rollback", async () => {
   await changeThroughGateway(FIRST, SECOND);
   start('web');
