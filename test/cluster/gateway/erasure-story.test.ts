@@ -20,6 +20,7 @@ import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { alice, type WebmailStage, webmailStage } from '#test/support/gateway/webmail-stage.ts';
 import { secondVerifier } from '#test/support/node/admin/audit/second-verifier.ts';
+import { cliReason } from '#test/support/node/admin/cli/cli-reason.ts';
 import {
   opensslTsa,
   serveTsa,
@@ -265,7 +266,7 @@ describe('the log afterwards', () => {
     assert.deepEqual(
       rows.map(({ stream, reason }) => `${stream} ${reason}`),
       [
-        'disclosure/logExport.begin by command',
+        `disclosure/logExport.begin ${cliReason('by command')}`,
         'disclosure/logExport.begin yearly',
         'disclosure/certificates.export ',
       ],
