@@ -87,6 +87,7 @@ HEAD = {
 MISSING = {
     "no-majority": {"sinceMs": count}, "behind": {"count": count}, "absent-gateway": {"node": text},
     "offline-changes": {"count": count}, "pending-records": {"count": count}, "diverged-events": {"node": text, "count": count},
+    "other-gateway": {"node": text, "count": count},
 }
 
 

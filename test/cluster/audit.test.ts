@@ -44,12 +44,16 @@ const awaitChanges = (count: number): Promise<unknown> =>
     () => `fewer than ${count} changes`,
   );
 
-/** `send` rereads the file when the supervisor starts it again. */
-function addRouteAndCrashSend({ settingsFile, layout }: Gateway, domain: string): void {
+function addRoute({ settingsFile }: Gateway, domain: string): void {
   const document = parseDocument(readFileSync(settingsFile, 'utf8'));
   document.addIn(['send', 'routes'], { domain, host: '127.0.0.1', port: 21_409, tls: 'none' });
   writeFileSync(settingsFile, document.toString());
-  process.kill(readLockHolder(layout.root, 'send')!.pid, 'SIGKILL');
+}
+
+/** `send` rereads the file when the supervisor starts it again. */
+function addRouteAndCrashSend(gateway: Gateway, domain: string): void {
+  addRoute(gateway, domain);
+  process.kill(readLockHolder(gateway.layout.root, 'send')!.pid, 'SIGKILL');
 }
 
 it('records an edit that one process loads, and a change by command only once', async () => {
@@ -76,6 +80,16 @@ it('records an edit that one process loads, and a change by command only once', 
     ],
   );
   assert.match(changes[1]!.payload, /moved\.example/);
+});
+
+it('records an edit once when the whole gateway restarts', async () => {
+  await voter.stop();
+  addRoute(voter, 'restarted.example');
+  await voter.start();
+  await awaitChanges(3);
+  const [edit, ...earlier] = await listChanges();
+  assert.deepEqual([edit?.actor, earlier.length], ['host/gw-1', 2]);
+  assert.match(edit!.payload, /restarted\.example/);
 });
 
 it('says what an export lacks without a majority, and records an edit of that time later', async () => {
@@ -112,10 +126,16 @@ it('says what an export lacks without a majority, and records an edit of that ti
 
   const restartedAtMs = Date.now();
   await voter.start();
-  await awaitChanges(3);
+  await awaitChanges(4);
   const [late, ...earlier] = await listChanges();
-  assert.deepEqual([late?.actor, earlier.length], ['host/gw-2', 2]);
+  assert.deepEqual([late?.actor, earlier.length], ['host/gw-2', 3]);
   assert.ok(late!.atMs < restartedAtMs && late!.payload.includes('offline.example'));
+  // Only if the standby has responded.
+  await until(
+    async () => !(await run(voter, 'audit', 'export', file)).includes('INCOMPLETE'),
+    WITHIN_MS,
+    () => 'the export of a healthy pair is incomplete',
+  );
 });
 
 it('names a gateway that is down, and still shows its key after its removal', async () => {

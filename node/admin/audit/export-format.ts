@@ -70,8 +70,10 @@ export type MissingEvents =
   | { readonly kind: 'no-majority'; readonly sinceMs: number }
   /** Events that the majority has, and this gateway has not received. */
   | { readonly kind: 'behind'; readonly count: number }
-  /** Whatever this gateway has done since it was cut off. */
+  /** Whatever waits to be recorded on a gateway that has not responded. */
   | { readonly kind: 'absent-gateway'; readonly node: string }
+  /** The offline changes and pending records of a gateway that has responded. */
+  | { readonly kind: 'other-gateway'; readonly node: string; readonly count: number }
   | { readonly kind: 'offline-changes'; readonly count: number }
   | { readonly kind: 'pending-records'; readonly count: number }
   | { readonly kind: 'diverged-events'; readonly node: string; readonly count: number };
@@ -82,6 +84,7 @@ const missingSchema: z.ZodType<MissingEvents[]> = z
       z.strictObject({ kind: z.literal('no-majority'), sinceMs: countSchema }),
       z.strictObject({ kind: z.literal('behind'), count: countSchema }),
       z.strictObject({ kind: z.literal('absent-gateway'), node: wellFormedString }),
+      z.strictObject({ kind: z.literal('other-gateway'), node: wellFormedString, count: countSchema }),
       z.strictObject({ kind: z.literal('offline-changes'), count: countSchema }),
       z.strictObject({ kind: z.literal('pending-records'), count: countSchema }),
       z.strictObject({ kind: z.literal('diverged-events'), node: wellFormedString, count: countSchema }),

@@ -6,6 +6,7 @@ import { createCodeClaims } from '#node/admin/features/access/operators/code-cla
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
 import { openLocalStore } from '#node/admin/features/access/operators/local-store.ts';
 import { createSessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
+import { unrecordedCountHandler } from '#node/admin/features/audit/log-export/missing-events.ts';
 import { serveDeliveries } from '#node/admin/features/mail/messages/find-deliveries.ts';
 import { openLocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import {
@@ -213,6 +214,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     ...reportHandlers(localReports),
     ...queueHandlers(localQueue),
     gatewayCountsHandler(services),
+    unrecordedCountHandler(deps),
     endpointsHandler(context),
     alertEmailHandler(mailDeps),
     ...incidents.peerHandlers,

@@ -279,8 +279,13 @@ async function recordExport(context: CommandContext, reason: string): Promise<vo
 async function findMissing({ layout }: CommandContext, ledger: LedgerPort): Promise<MissingEvents[]> {
   const { findMissingEvents } = await import('#node/admin/features/audit/log-export/missing-events.ts');
   const { createClusterClient } = await import('#node/cluster/administration/client.ts');
+  const { createPeerProxyClient } = await import('#node/cluster/peer/peer-proxy-client.ts');
   const cluster = createClusterClient(layout.ledgerSocket);
-  return findMissingEvents({ layout, ledger, cluster }).finally(() => cluster.close());
+  const peerProxy = createPeerProxyClient(layout);
+  return findMissingEvents({ layout, ledger, cluster, peerProxy }).finally(() => {
+    cluster.close();
+    peerProxy.close();
+  });
 }
 
 function describeMissing(missing: MissingEvents): string {
@@ -290,7 +295,9 @@ function describeMissing(missing: MissingEvents): string {
     case 'behind':
       return `${plural(missing.count, 'event')} not yet received from the cluster`;
     case 'absent-gateway':
-      return `any changes made offline on ${missing.node}, which is down or cut off`;
+      return `any changes made offline on ${missing.node}, which is down, cut off or not upgraded`;
+    case 'other-gateway':
+      return `${plural(missing.count, 'change')} waiting on ${missing.node} to be recorded`;
     case 'offline-changes':
       return `${plural(missing.count, 'change')} made offline and not yet merged`;
     case 'pending-records':

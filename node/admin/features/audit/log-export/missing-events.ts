@@ -3,6 +3,7 @@
  * complete history.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { z } from 'zod';
 import type { Head } from '#consensus/event-log.ts';
 import { CLUSTER_STREAM } from '#domain/cluster/cluster.ts';
 import { divergenceId, divergenceStream } from '#domain/cluster/divergence.ts';
@@ -11,6 +12,13 @@ import { listPendingDisclosures } from '#node/admin/audit/record-disclosure.ts';
 import { countStoredEntries } from '#node/admin/features/access/operators/local-store.ts';
 import { readPendingActions } from '#node/admin/features/system/host/action-record.ts';
 import { readFileEdits } from '#node/admin/features/system/settings/file-edits-state.ts';
+import {
+  definePeerRequest,
+  type PeerHandler,
+  peerHandler,
+  sendRequest,
+} from '#node/admin/server/api/gateway-requests.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { readPipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
@@ -20,22 +28,28 @@ import { GatewaysProjection } from '#projections/gateways.ts';
 
 const MAJORITY_TIMEOUT_MS = 3000; // A user is waiting, and a majority responds in milliseconds.
 const CATCH_UP_TIMEOUT_MS = 2000;
+const RECORD_TIMEOUT_MS = 1000;
 const POLL_MS = 50;
+
+/** The number of offline changes and pending records on a gateway. */
+const COUNT_UNRECORDED = definePeerRequest('count-unrecorded', z.object({}), z.number().int().nonnegative());
 
 export interface MissingEventsDeps extends Pick<ProcessContext, 'layout'> {
   readonly ledger: Pick<LedgerPort, 'status' | 'head' | 'read' | 'readStream' | 'offline'>;
   readonly cluster: Pick<ClusterPort, 'view'>;
+  readonly peerProxy: Pick<PeerProxyClient, 'adminRequest'>;
 }
+
+type LocalDeps = Pick<MissingEventsDeps, 'layout' | 'ledger'>;
 
 /** Call it before reading the log: an event that is recorded in between is then reported as missing, and never lost silently. */
 export async function findMissingEvents(deps: MissingEventsDeps): Promise<MissingEvents[]> {
-  const { ledger, cluster } = deps;
-  const pending = countPendingRecords(deps);
-  const { changes } = await ledger.offline.status();
+  const { ledger } = deps;
+  const [{ changes, pending }, elsewhere] = await Promise.all([
+    countUnrecorded(deps),
+    queryOtherGateways(deps),
+  ]);
   const lag = await findLag(deps);
-  const view = await cluster.view();
-  // Without a majority, the gateway does not know which of the others are up.
-  const absent = lag?.kind === 'no-majority' ? [] : listOtherGateways(view).filter(({ alive }) => !alive);
   const gateways = new GatewaysProjection();
   for (const event of await ledger.readStream(CLUSTER_STREAM)) gateways.apply(event);
   // Dismissing a divergence removes it from the list.
@@ -43,7 +57,8 @@ export async function findMissingEvents(deps: MissingEventsDeps): Promise<Missin
     for (const event of await ledger.readStream(divergenceStream(id))) gateways.apply(event);
   return [
     ...(lag ? [lag] : []),
-    ...absent.map(({ node }) => ({ kind: 'absent-gateway', node }) as const),
+    // Without a majority, the statement already covers all other gateways.
+    ...(lag?.kind === 'no-majority' ? [] : elsewhere),
     ...(changes > 0 ? [{ kind: 'offline-changes', count: changes } as const] : []),
     ...(pending > 0 ? [{ kind: 'pending-records', count: pending } as const] : []),
     ...gateways.divergences.map(
@@ -52,8 +67,37 @@ export async function findMissingEvents(deps: MissingEventsDeps): Promise<Missin
   ];
 }
 
+export const unrecordedCountHandler = (deps: LocalDeps): PeerHandler =>
+  peerHandler(COUNT_UNRECORDED, async () => {
+    const { changes, pending } = await countUnrecorded(deps);
+    return changes + pending;
+  });
+
+/** A gateway that has just returned is up, but has not yet merged what it did offline. */
+async function queryOtherGateways({ cluster, peerProxy }: MissingEventsDeps): Promise<MissingEvents[]> {
+  const view = await cluster.view();
+  const results = listOtherGateways(view).map(async ({ node, alive }): Promise<MissingEvents[]> => {
+    const count = view.quorum && alive ? await sendRequest(peerProxy, node, COUNT_UNRECORDED, {}) : null;
+    if (count === null) return [{ kind: 'absent-gateway', node }];
+    return count > 0 ? [{ kind: 'other-gateway', node, count }] : [];
+  });
+  return (await Promise.all(results)).flat();
+}
+
+/** A busy gateway often has a few records on their way to the log, so they get a moment to arrive. */
+async function countUnrecorded(deps: LocalDeps): Promise<{ changes: number; pending: number }> {
+  const { ledger } = deps;
+  const { writable } = await ledger.status();
+  const deadline = performance.now() + RECORD_TIMEOUT_MS;
+  for (; ; await sleep(POLL_MS)) {
+    const pending = countPendingRecords(deps);
+    const { changes } = await ledger.offline.status();
+    if (changes + pending === 0 || !writable || performance.now() > deadline) return { changes, pending };
+  }
+}
+
 /** What this gateway has done, and keeps on disk until the log accepts it. */
-const countPendingRecords = ({ layout }: MissingEventsDeps): number =>
+const countPendingRecords = ({ layout }: LocalDeps): number =>
   listPendingDisclosures(layout).length +
   readPendingActions({ layout }).length +
   (readFileEdits(layout)?.pending.length ?? 0) +

@@ -93,6 +93,7 @@ describe('a second verifier', () => {
     const missing = [
       { kind: 'no-majority', sinceMs: 1000 },
       { kind: 'offline-changes', count: 7 },
+      { kind: 'other-gateway', node: 'gw-2', count: 2 },
       { count: 11, node: 'gw-é', kind: 'diverged-events' },
     ] as const;
     await exportLog(ledger.client(), fileOf('incomplete'), missing);

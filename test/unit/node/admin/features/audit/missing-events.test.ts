@@ -7,7 +7,9 @@ import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import {
   findMissingEvents,
   type MissingEventsDeps,
+  unrecordedCountHandler,
 } from '#node/admin/features/audit/log-export/missing-events.ts';
+import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 
 const event = (stream: string, kind: string, fields: object) => ({
@@ -22,6 +24,7 @@ function find({
   events = [] as ReturnType<typeof event>[],
   changes = 0,
   majorityHead = 5n as bigint | null,
+  respond = (async () => 0) as (request: unknown) => Promise<unknown>,
 }) {
   const ledger = {
     status: async () => ({ mode: 'client', writeBlocker: null }),
@@ -33,11 +36,19 @@ function find({
     offline: { status: async () => ({ changes, upToDateAtMs: 1234 }) },
   };
   const cluster = {
-    view: async () => ({ self: 'a', members: [{ node: 'a', role: 'standby', alive: true }] }),
+    view: async () => ({
+      self: 'a',
+      quorum: true,
+      members: ['a', 'b'].map((node) => ({ node, alive: true })),
+    }),
+  };
+  const peerProxy = {
+    adminRequest: (_: string, query: string) => respond(JSON.parse(query)).then(JSON.stringify, () => null),
   };
   return findMissingEvents({
     ledger,
     cluster,
+    peerProxy,
     layout: dataLayout('/nonexistent'),
   } as unknown as MissingEventsDeps);
 }
@@ -55,6 +66,29 @@ it('notices a lost majority before the status does, and counts the offline chang
 
 it('counts the events that the gateway has not received', async () => {
   assert.deepEqual(await find({ majorityHead: 9n }), [{ kind: 'behind', count: 4 }]);
+});
+
+/** A writable gateway whose offline journal has these sizes in turn. The last one stays. */
+function otherGateway(...sizes: number[]) {
+  const ledger = {
+    status: async () => ({ writable: true }),
+    offline: { status: async () => ({ changes: sizes.length > 1 ? sizes.shift() : sizes[0] }) },
+  };
+  const deps = { ledger, layout: dataLayout('/nonexistent') } as unknown as MissingEventsDeps;
+  return createPeerRequestDispatcher([unrecordedCountHandler(deps)]);
+}
+
+it('counts what another running gateway has not merged, unless it arrives in a moment', async () => {
+  assert.deepEqual(await find({ respond: otherGateway(4) }), [
+    { kind: 'other-gateway', node: 'b', count: 4 },
+  ]);
+  assert.deepEqual(await find({ respond: otherGateway(4, 0) }), []);
+});
+
+it('names a running gateway that does not know the request', async () => {
+  assert.deepEqual(await find({ respond: createPeerRequestDispatcher([]) }), [
+    { kind: 'absent-gateway', node: 'b' },
+  ]);
 });
 
 it('names diverged events until they are dismissed', async () => {
