@@ -14,6 +14,7 @@ import type { ShadowCounts } from '#node/cluster/shadow/protocol/counts-file.ts'
 import {
   degraded,
   glanceOf,
+  historyOf,
   pairWithWitness,
   single,
 } from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
@@ -105,6 +106,26 @@ describe('the cluster page', () => {
       await stage.check(`unwell ${path === '/' ? 'overview' : 'cluster'}`);
     }
     fake.cluster = pairWithWitness;
+  });
+
+  it('says when history has only one copy, and what a removal would lose', async (t) => {
+    fake.cluster = pairWithWitness;
+    await page.goto(`${web.url}/cluster`);
+    await page.getByText('All history is on at least two gateways.').waitFor();
+    const rows = historyOf(pairWithWitness).rows.map((row) => ({ ...row, holders: [row.name] }));
+    t.mock.method(web.services.cluster, 'history', async () => ({
+      isRedundant: false,
+      isUpToDate: false,
+      rows,
+    }));
+    await page.goto(`${web.url}/cluster`);
+    await page.getByText('Some history has no second copy.').waitFor();
+    await page.getByText('Only on gw-2').waitFor();
+    await accessible('history with one copy');
+    await chooseFor(page, 'gw-2', 'Remove');
+    await page.getByLabel('Do not wait for it to drain').check();
+    await page.getByText('Records that are only on gw-2 will be lost.').waitFor();
+    await page.keyboard.press('Escape');
   });
 
   it('shows the settings for mail servers and HAProxy', async () => {
