@@ -18,7 +18,7 @@ const REQUIRED = {
   'revocation and removal': `certificates.revoke domainKeys.retire authorities.removeKey issuers.confirmRevocations issuers.remove
     people.withdraw people.removeDomain directory.remove directories.remove erasure.erase residentKeys.eraseCopies timeStamps.remove
     dkim.revoke tokens.revoke organisations.remove cloud.remove devices.remove cluster.takeOut cluster.remove cluster.replace
-    cluster.endReplacement cluster.recover webmail.removeServer webmail.disable webmail.close`,
+    cluster.endReplacement cluster.recover divergences.merge divergences.dismiss webmail.removeServer webmail.disable webmail.close`,
   'changing who has access': `signIn.setPolicy signIn.setProvider signIn.removeProvider signIn.bind signIn.removeFactor signIn.endSession
     signIn.makeBreakGlass signIn.acknowledgeBreakGlass approvals.decide approvals.setPolicy approvals.setProtection checkpointStamps.choose pdf.reset pdf.unlock
     operators.setScope operators.setRoles operators.resetPassword operators.setEnabled roles.set roles.remove roles.confirmSplit
