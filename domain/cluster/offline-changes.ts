@@ -23,7 +23,7 @@ export const wasMadeOffline = ({ reason }: { readonly reason: string }): boolean
 export interface OfflineConflict {
   /**
    * - `erased`: it concerns an address that was erased.
-   * - `operator`: its operator was disabled or given other roles.
+   * - `operator`: its operator was disabled or given other roles, or its API token was revoked.
    * - `approval`: it would have needed an approval.
    * - `message`: one side released the message, and the other deleted or bounced it.
    * - `password`: a password was shown or resent, and the pair's password was replaced or voided.

@@ -162,6 +162,11 @@ describe('the help desk behind a cut line', () => {
     deferred = /^RCPT.*waiting/;
     await eventually(() => countFor(`gone@${OURS}`) === 1);
 
+    const unknown = { sender: alice, recipient: 'other@clients.example' };
+    assert.equal(await voter.admin.query('pdf.pair', unknown), null);
+    const history = await cli(voter.settingsFile, 'pdf', 'history', unknown.recipient, '--sender', alice);
+    assert.match(history.err, /unreachable: gw-2/);
+
     wires.heal();
     await eventually(() => findOwners([voter, standby], waiting).length === 0);
     const alert = /delivered 1 message that was deleted or bounced offline on gw-2/;

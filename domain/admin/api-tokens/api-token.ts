@@ -67,5 +67,8 @@ export const apiTokenDecider: Decider<ApiTokenCommand, ApiTokenEvent, ApiToken, 
 
 export const tokenActor = (tokenId: string, creator: string): string => `token/${tokenId} of ${creator}`;
 
+/** Null if the actor is not a token. */
+export const parseTokenId = (actor: string): string | null => /^token\/(\S+) of /.exec(actor)?.[1] ?? null;
+
 /** The token's creator if the actor is a token, otherwise the actor itself. */
 export const accountableActor = (actor: string): string => actor.replace(/^token\/\S+ of /, '');

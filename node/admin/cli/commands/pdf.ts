@@ -69,8 +69,8 @@ export const commands: Commands = {
     args: { recipient },
     options: { sender },
     supportsAt: true,
-    async run({ api, print }, input) {
-      const pair = await api.pdf.pair.query(input);
+    async run({ api, json, print }, input) {
+      const pair = await api.pdf.pair.query({ ...input, confirmAbsence: !json });
       print(
         pair,
         pair

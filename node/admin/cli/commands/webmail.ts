@@ -164,8 +164,8 @@ export const commands: Commands = {
     summary: "Show an account's history, newest first",
     args: { address },
     supportsAt: true,
-    async run({ api, print }, input) {
-      const events = await api.webmail.history.query(input);
+    async run({ api, json, print }, input) {
+      const events = await api.webmail.history.query({ ...input, confirmAbsence: !json });
       print(
         events,
         events.length === 0

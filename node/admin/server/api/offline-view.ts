@@ -1,4 +1,5 @@
 /** Lets queries about external users take account of the passwords and accounts that were made offline. */
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 import { listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 import { asStoredEvent } from '#node/storage/ledger/offline-port.ts';
@@ -9,6 +10,7 @@ import { AdminRefusal } from './admin-request.ts';
 import { awaitReadModels, type ServiceDeps, throwRefusal } from './service-deps.ts';
 
 const STREAM_PREFIXES = ['pdf-pair/', 'pdf-invitation/', 'pdf-access/', 'webmail-account/'];
+const JOURNAL_TIMEOUT_MS = 2000; // A call would wait much longer for `ledger` to restart.
 
 export type AccountModels = Pick<ReadModels, 'pdf' | 'webmail' | 'users' | 'organisations'>;
 
@@ -20,8 +22,10 @@ export interface OfflineViewDeps extends ServiceDeps {
 export async function withOfflineChanges(deps: ServiceDeps): Promise<AccountModels> {
   const { models, ledger, pastView } = deps;
   if (pastView) return models;
-  const events = await ledger.offline.readUnmerged(STREAM_PREFIXES).catch(() => []);
-  if (events.length === 0) return models;
+  const events = await withTimeout(ledger.offline.readUnmerged(STREAM_PREFIXES), JOURNAL_TIMEOUT_MS).catch(
+    () => null,
+  );
+  if (!events?.length) return models;
   await awaitReadModels(deps); // They must have the part of the journal that has been merged.
   const pdf = new PdfProjection();
   const webmail = new WebmailProjection();
@@ -32,16 +36,19 @@ export async function withOfflineChanges(deps: ServiceDeps): Promise<AccountMode
   return { pdf, webmail, users: models.users, organisations: models.organisations };
 }
 
+export interface AbsenceCheck {
+  /** Also allow for what an unreachable gateway may have made offline. Otherwise, a majority's event log is enough. */
+  readonly confirmAbsence?: boolean | undefined;
+}
+
 /** Call it before denying that a password or an account exists. Rejects if an unreachable gateway may have made one. */
-export async function requireCompleteView({
-  cluster,
-  ledger,
-  models,
-  pastView,
-}: OfflineViewDeps): Promise<void> {
+export async function requireCompleteView(
+  { cluster, ledger, models, pastView }: OfflineViewDeps,
+  { confirmAbsence }: AbsenceCheck,
+): Promise<void> {
   if (pastView || models.gateways.members.length === 0) return;
   const [view, offline] = await Promise.all([cluster.view(), ledger.offline.status()]).catch(throwRefusal);
-  if (view.quorum && offline.untilMs === null) return;
+  if (view.quorum && (!confirmAbsence || offline.untilMs === null)) return;
   const gateways = listOtherGateways(view).flatMap(({ name, alive }) => (view.quorum && alive ? [] : [name]));
   if (gateways.length > 0) throw new AdminRefusal('not-writable', 'offline.unknownHere', { gateways });
 }

@@ -4,7 +4,7 @@
  * A pair is one sender and one recipient, who share a PDF password.
  */
 import type { NewEvent } from '#consensus/event-log.ts';
-import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
+import { accountableActor, apiTokenStream, parseTokenId } from '#domain/admin/api-tokens/api-token.ts';
 import {
   APPROVAL_POLICY_STREAM,
   type ApprovalPolicyEvent,
@@ -150,6 +150,9 @@ async function needsApprovalNow({ kind }: NewEvent, log: MergeLog): Promise<bool
 }
 
 async function hasOperatorChanged({ actor }: NewEvent, log: MergeLog): Promise<boolean> {
+  const tokenId = parseTokenId(actor);
+  if (tokenId !== null && hasKind(await log.concurrentEvents(apiTokenStream(tokenId)), 'ApiTokenRevoked'))
+    return true;
   const [, operator] = /^operator\/(.+)$/.exec(accountableActor(actor)) ?? [];
   if (operator === undefined) return false;
   return hasKind(

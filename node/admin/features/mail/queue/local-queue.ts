@@ -17,7 +17,7 @@ import type { LocalTraces } from '#node/admin/features/mail/messages/local-trace
 import type { QuarantineActionRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
-import { lacksMajority, performOrJournal, requireRecording } from '#node/admin/server/api/offline-actions.ts';
+import { performOrJournal, requireRecording } from '#node/admin/server/api/offline-actions.ts';
 import { type PlainTextCode, type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { matchShortId, resolveShortId } from '#node/admin/server/api/short-id.ts';
@@ -290,8 +290,6 @@ export function createLocalQueue(
     actor: Actor,
   ): Promise<ReleaseOutcome | undefined> {
     const part = resolveShortId(id, findQuarantinedParts(id), 'quarantine.notFound');
-    const isOffline = await lacksMajority(deps);
-    if (isOffline) await requireRecording(deps);
     if (part.isInQueue) {
       if (action === 'pastRule') throw new AdminRefusal('not-allowed', 'quarantine.nothingToSkip');
       await actOnQueued(EQUIVALENT_QUEUE_ACTIONS[action], { act: action, id: part.id, text }, actor);
@@ -302,7 +300,7 @@ export function createLocalQueue(
     const requestedAtMs = Date.now();
     switch (action) {
       case 'release':
-        await (isOffline ? recordAction : recordIfPossible)('HeldMailReleased', part, actor);
+        await recordIfPossible('HeldMailReleased', part, actor); // All rules apply again.
         release(part, { pastRule: null });
         break;
       case 'pastRule':

@@ -46,7 +46,7 @@ export const pdfRouter = router({
     supportsPastView: true,
     discloses: 'nothing',
   })
-    .input(pairSchema)
+    .input(pairSchema.extend({ confirmAbsence: z.boolean().optional() }))
     .query(({ ctx, input }) => ctx.services.pdf.pair(input)),
 
   /** Reveals the password after recording the access and its reason. */

@@ -35,6 +35,7 @@ import {
   performOrJournal,
 } from '#node/admin/server/api/offline-actions.ts';
 import {
+  type AbsenceCheck,
   type AccountModels,
   type OfflineViewDeps,
   requireCompleteView,
@@ -123,7 +124,7 @@ export function pdfService(deps: OfflineActionDeps & OfflineViewDeps) {
     if (isKnown(pdf.getPair(sender, recipient))) return { sender, recipient };
     const pair = (await withOfflineChanges(deps)).pdf.getPair(sender, recipient);
     if (!isKnown(pair)) {
-      await requireCompleteView(deps);
+      await requireCompleteView(deps, { confirmAbsence: true });
       throw pair.version > 0 ? refusal('no-password') : new AdminRefusal('unknown', 'pdf.noPairPassword');
     }
     if (!(await lacksMajority(deps))) throw new AdminRefusal('not-writable', 'offline.notMerged');
@@ -147,14 +148,14 @@ export function pdfService(deps: OfflineActionDeps & OfflineViewDeps) {
         .sort((a, b) => (b.sinceMs ?? Infinity) - (a.sinceMs ?? Infinity));
       return paginate(matchingRows, request);
     },
-    async pair(addresses: PairAddresses): Promise<PdfPairDetail | null> {
-      const { sender, recipient } = normalisePair(addresses);
+    async pair(request: PairAddresses & AbsenceCheck): Promise<PdfPairDetail | null> {
+      const { sender, recipient } = normalisePair(request);
       const view = await loadView();
       const pair = listPairs(view).find(
         (candidate) => candidate.sender === sender && candidate.recipient === recipient,
       );
       if (pair) return toDetail(view, pair);
-      await requireCompleteView(deps);
+      await requireCompleteView(deps, request);
       return null;
     },
     /** Reveals the password after recording the access and its reason. */

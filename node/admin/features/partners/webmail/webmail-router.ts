@@ -123,7 +123,7 @@ export const webmailRouter = router({
     supportsPastView: true,
     discloses: 'nothing',
   })
-    .input(z.strictObject({ address }))
+    .input(z.strictObject({ address, confirmAbsence: z.boolean().optional() }))
     .query(({ ctx, input }) => ctx.services.webmail.history(input)),
   /** Returns the new password after recording the reset and its reason. */
   resetPassword: changeWithNewPassword

@@ -19,6 +19,7 @@ import {
 } from '#node/admin/server/api/admin-request.ts';
 import { requireMajority } from '#node/admin/server/api/offline-actions.ts';
 import {
+  type AbsenceCheck,
   type OfflineViewDeps,
   requireCompleteView,
   withOfflineChanges,
@@ -227,14 +228,17 @@ export function webmailService(deps: OfflineViewDeps & { readonly traces: Cluste
       return paginate(matchingRows, request);
     },
     /** Newest first. */
-    async history({ address }: { address: string }): Promise<readonly WebmailAccountEventRow[]> {
+    async history({
+      address,
+      ...check
+    }: { address: string } & AbsenceCheck): Promise<readonly WebmailAccountEventRow[]> {
       const { ledger, pastView } = deps;
       const ports = {
         ledger: pastView ? ledger : { ...ledger, readStream: ledger.offline.readStream },
         models: await withOfflineChanges(deps),
       };
       const rows = await loadAccountHistory(ports, parseAddressInput(address)).catch(throwRefusal);
-      if (rows.length === 0) await requireCompleteView(deps);
+      if (rows.length === 0) await requireCompleteView(deps, check);
       return rows.reverse();
     },
     /** Existing messages remain readable. */

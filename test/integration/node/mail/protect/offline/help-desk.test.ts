@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
+import { apiTokenDecider, apiTokenStream, tokenActor } from '#domain/admin/api-tokens/api-token.ts';
 import { approvalPolicyDecider } from '#domain/admin/approvals/approval-policy.ts';
 import { pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
 import { pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
@@ -17,6 +18,7 @@ import { createOfflineActionCalls } from '#node/mail/protect/offline/action-call
 import { execute, loadState, toNewEvent } from '#node/storage/ledger/execute.ts';
 import {
   buildQuarantineId,
+  isBeingReleased,
   quarantineFilePath,
   writeSidecar,
 } from '#node/storage/spool/quarantine-folder.ts';
@@ -68,7 +70,14 @@ function quarantine(sides: readonly Side[], recipient = OTTO) {
   for (const { layout } of sides.map((side) => pair[side])) {
     mkdirSync(layout.spoolQuarantine, { recursive: true });
     writeFileSync(quarantineFilePath(layout, holdId), '');
-    const details = { sender: SENDER, recipients: [recipient], sizeBytes: 0, reason: 'review', heldAtMs: 1 };
+    const details = {
+      sender: SENDER,
+      recipients: [recipient],
+      sizeBytes: 0,
+      reason: 'review',
+      rule: 'review',
+      heldAtMs: 1,
+    };
     writeSidecar(layout, { v: 1, holdId, spoolId, ...details });
   }
   const isOn = (side: Side): boolean =>
@@ -139,14 +148,19 @@ describe('PDF passwords without a majority', () => {
       { node: 'a', name: 'gw-1', alive: true },
       { node: 'b', name: 'gw-2', alive: false },
     ];
-    const check = (quorum: boolean, untilMs: number | null) =>
-      requireCompleteView({
-        models: { gateways: { members } },
-        cluster: { view: async () => ({ self: 'a', quorum, members }) },
-        ledger: { offline: { status: async () => ({ untilMs }) } },
-      });
+    const check = (quorum: boolean, untilMs: number | null, confirmAbsence = true) =>
+      requireCompleteView(
+        {
+          models: { gateways: { members } },
+          cluster: { view: async () => ({ self: 'a', quorum, members }) },
+          ledger: { offline: { status: async () => ({ untilMs }) } },
+        },
+        { confirmAbsence },
+      );
     await assert.rejects(check(true, 1), /unreachable: gw-2/);
     await assert.rejects(check(false, null), /unreachable: gw-2/);
+    await assert.rejects(check(false, 1, false), /unreachable: gw-2/);
+    await check(true, 1, false);
     await check(true, null);
     members[1]!.alive = true;
     await check(true, 1);
@@ -278,6 +292,23 @@ describe('waiting messages without a majority', () => {
     await queue('standby').act({ act: 'drop', id: message.id }, by('lars'));
     assert.deepEqual(conflictKinds(await heal()), ['operator']);
   });
+
+  it('report an API token that was revoked meanwhile', async () => {
+    const tokenId = 'tickets-1234';
+    const at = pair.voter.nowMs();
+    const run = (command) =>
+      execute(pair.voter.ledger, apiTokenDecider, apiTokenStream(tokenId), command, by('cli'));
+    const details = { tokenId, sha256: '0'.repeat(64), maker: 'cli', scope: ['queue'], organisation: null };
+    assert.equal((await run({ type: 'MakeApiToken', ...details, days: 1, at })).kind, 'done');
+    const message = quarantine(['standby']);
+    await cut();
+    await run({ type: 'RevokeApiToken', at });
+    await queue('standby').act(
+      { act: 'drop', id: message.id },
+      { ...by(), actor: tokenActor(tokenId, 'cli') },
+    );
+    assert.deepEqual(conflictKinds(await heal()), ['operator']);
+  });
 });
 
 describe('what still waits', () => {
@@ -324,7 +355,7 @@ describe('what still waits', () => {
     await setPolicy([]);
   });
 
-  it('is everything after the time limit', async () => {
+  it('is everything after the time limit, except a release that skips no rule', async () => {
     const recipient = 'late@clients.example';
     const { version } = await on.pdf('voter', recipient);
     const message = quarantine(['standby']);
@@ -333,9 +364,13 @@ describe('what still waits', () => {
     const request = { ...pairOf(recipient), number: version };
     for (const action of ['show', 'resendNotice', 'unlock'] as const)
       await assert.rejects(pdf('standby')[action](request, by()), refusedAs('ended'));
-    for (const act of ['release', 'sendBack', 'drop'] as const)
+    for (const act of ['pastRule', 'sendBack', 'drop'] as const)
       await assert.rejects(queue('standby').act({ act, id: message.id }, by()), refusedAs('ended'));
     assert.ok(message.isOn('standby'));
+    assert.equal(isBeingReleased(pair.standby.layout, message.id), false);
+    await queue('standby').act({ act: 'release', id: message.id }, by());
+    assert.equal(isBeingReleased(pair.standby.layout, message.id), true);
+    assert.equal(await pair.standby.journal.read(), null);
     await heal();
     pair.real.advance(-LIMIT_MS); // `keys` shows a password only for a record with the real time.
   });

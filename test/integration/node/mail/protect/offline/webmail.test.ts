@@ -9,6 +9,7 @@ import { messageStatusDecider, messageStatusStream } from '#domain/partners/webm
 import { accountStream, type WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { DEFAULT_WEBMAIL_POLICY, webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import { webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
+import { webmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
 import { decryptWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { issueCode, verifyCode } from '#node/mail/protect/codes/one-time-codes.ts';
 import type { SystemMessage } from '#node/mail/protect/notices/system-mail.ts';
@@ -171,6 +172,22 @@ const rowsOf = (address: string) =>
     .sort();
 
 describe('a webmail account that was opened offline', () => {
+  it('is listed there with its history, without changing the read models of `web`', async () => {
+    const address = await begin(false);
+    await pair.cut();
+    const { suffix } = await open('standby', address);
+    // The voter's read models are those from before the cut.
+    const service = webmailService({ ...pair.voter, ledger: pair.standby.localLedger });
+    const { rows } = await service.accounts({ search: address, state: null, page: 0, pageRows: 10 });
+    assert.deepEqual(
+      rows.map((row) => [row.address, row.suffix]),
+      [[address, suffix]],
+    );
+    assert.equal((await service.history({ address })).at(-1)?.kind, 'WebmailAccountOpened');
+    assert.deepEqual(rowsOf(address), []);
+    await heal();
+  });
+
   it('is invited and registered there, and is then simply the account of its address', async () => {
     const address = await begin(true);
     await pair.cut();
