@@ -12,7 +12,7 @@ import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 const RETENTION_MS = 7 * DAY_MS; // The other gateway may defer its copy for days.
 const DELIVERIES_MAX = 50_000;
 const PAGE_DELIVERIES = 2000;
-const DIGEST_CHARS = 8; // Tells one message's recipients apart, and is too short to prove an address.
+const DIGEST_CHARS = 8; // Enough to tell one message's recipients apart.
 
 const deliverySchema = z.object({
   id: z.string().refine(isSpoolId),

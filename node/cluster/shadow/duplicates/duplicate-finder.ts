@@ -4,9 +4,10 @@
  * Each gateway lists its deliveries of messages that another may have too, and fetches the others' lists. All therefore
  * arrive at the same result. Until a gateway has responded, the messages that it may have repeated count as suspects.
  */
-import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { queryJson } from '#node/cluster/peer/link/peer-query.ts';
+import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import type { ShadowCounts } from '../protocol/counts-file.ts';
 import { QUERY_TIMEOUT_MS } from '../protocol/timing.ts';
 import {
@@ -21,7 +22,7 @@ const OUTAGE_NOTICED_MS = 20_000; // A delivery just before a failure is noticed
 const REPORTED_MS = DAY_MS;
 const NAMED_MAX = 500;
 const COMPARE_INTERVAL_MS = 3000;
-const IDLE_COMPARE_INTERVAL_MS = 30_000; // For a gateway that has no part in any duplicate.
+const IDLE_COMPARE_INTERVAL_MS = 10_000; // For a gateway that has no part in any duplicate. Below OUTAGE_NOTICED_MS.
 
 export interface DuplicateFinderPorts {
   readonly list: DeliveryList;
@@ -58,10 +59,16 @@ export class DuplicateFinder {
   #recent: { readonly delivery: RecentDelivery; readonly atMs: number }[] = [];
   /** Newest first. */
   #confirmed: ReadonlySet<string> = new Set();
+  #listedHere: ReadonlySet<string> = new Set();
+  #listedElsewhere: ReadonlySet<string> = new Set();
+  /** Identifies the lists from which the three sets were computed. */
+  #listsVersion = '';
   #comparedMs = Number.NEGATIVE_INFINITY;
+  readonly #startedMs: number;
 
   constructor(ports: DuplicateFinderPorts) {
     this.#ports = ports;
+    this.#startedMs = ports.nowMs();
   }
 
   onDelivered(delivery: RecentDelivery): void {
@@ -78,14 +85,19 @@ export class DuplicateFinder {
   }
 
   counts(): Pick<ShadowCounts, 'possibleDoubles' | 'duplicates'> {
-    const ids = this.#suspects.size === 0 ? this.#confirmed : this.#confirmed.union(this.#suspects);
+    const confirmed = this.#confirmed;
+    const unconfirmed = [...this.#suspects.keys()].filter((id) => !confirmed.has(id));
+    const ids = [...confirmed, ...unconfirmed].slice(0, NAMED_MAX);
     return {
-      possibleDoubles: ids.size,
-      duplicates: { confirmed: this.#confirmed.size, ids: [...ids].slice(0, NAMED_MAX) },
+      possibleDoubles: confirmed.size + unconfirmed.length,
+      duplicates: { confirmed: confirmed.size, ids },
     };
   }
 
-  /** Lists the recent deliveries whose holder is out of contact. Call about once a second; calls must not overlap. */
+  /**
+   * Lists the recent deliveries whose holder is out of contact, or whose message another gateway has listed. Call about
+   * once a second; calls must not overlap.
+   */
   async save(): Promise<void> {
     const { list, isOutOfContact, otherGateways, nowMs } = this.#ports;
     const inContact = new Set(otherGateways().filter((node) => !isOutOfContact(node)));
@@ -94,7 +106,8 @@ export class DuplicateFinder {
     this.#recent = [];
     for (const entry of recent) {
       const { id, to, holder } = entry.delivery;
-      if (!inContact.has(holder ?? '')) list.add(toDelivery(id, to, entry.atMs));
+      if (!inContact.has(holder ?? '') || this.#listedElsewhere.has(id))
+        list.add(toDelivery(id, to, entry.atMs));
       else if (Math.abs(now - entry.atMs) < OUTAGE_NOTICED_MS) this.#recent.push(entry);
     }
     await list.save(now);
@@ -113,12 +126,32 @@ export class DuplicateFinder {
     const suspects = [...this.#suspects];
     const isFetched = await Promise.all(nodes.map((node) => this.#fetchList(node)));
     const fetched = nodes.filter((_, i) => isFetched[i]);
+    this.#compareLists();
     for (const [id, { atMs, awaited }] of suspects) {
       for (const node of fetched) awaited.delete(node);
-      if (awaited.size === 0 || nowMs() - atMs > REPORTED_MS) this.#suspects.delete(id);
+      const isSettled = awaited.size === 0 && !this.#mayLackOwnDelivery(id);
+      if (isSettled || nowMs() - atMs > REPORTED_MS) this.#suspects.delete(id);
     }
-    const remote = [...this.#remoteLists.values()].map(({ deliveries }) => deliveries);
+  }
+
+  /** The lists are long for a week after an outage, so unchanged ones are compared only once a minute. */
+  #compareLists(): void {
+    const { list, nowMs } = this.#ports;
+    const remoteLists = [...this.#remoteLists.values()];
+    const ends = remoteLists.map(({ run, next }) => `${run} ${next}`);
+    const version = [Math.floor(nowMs() / MINUTE_MS), list.deliveries.length, ...ends].join();
+    if (version === this.#listsVersion) return;
+    this.#listsVersion = version;
+    const remote = remoteLists.map(({ deliveries }) => deliveries);
+    this.#listedHere = new Set(list.deliveries.map(({ id }) => id));
+    this.#listedElsewhere = new Set(remote.flat().map(({ id }) => id));
     this.#confirmed = findDuplicates([list.deliveries, ...remote], nowMs() - REPORTED_MS);
+  }
+
+  /** Another gateway has delivered the message, and a delivery from here may have gone unlisted in a crash. */
+  #mayLackOwnDelivery(id: string): boolean {
+    const predatesStart = (parseSpoolIdTime(id) ?? 0) < this.#startedMs;
+    return predatesStart && this.#listedElsewhere.has(id) && !this.#listedHere.has(id);
   }
 
   /** Resolves to false if the gateway does not respond, or runs an earlier release. */

@@ -108,10 +108,10 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
     const { possibleDoubles: count, duplicates } = copies;
     const ids = duplicates.ids.slice(0, NAMED_DUPLICATES_MAX).join(', ');
     const facts = { count, ids: count > NAMED_DUPLICATES_MAX ? `${ids}, …` : ids };
-    raise('amber', 'possible-doubles', {
-      ...facts,
-      ...(duplicates.confirmed === count && { context: 'confirmed' }),
-    });
+    // Every gateway knows the confirmed duplicates, but only this one may know the others.
+    if (duplicates.confirmed === count)
+      raise('amber', 'possible-doubles', { ...facts, context: 'confirmed' });
+    else alerts.push({ ...createAlert('amber', 'possible-doubles', facts), of: 'gateway' });
   }
   if (status.webmail) alerts.push(...webmailAlerts(status.webmail, nowMs));
   return alerts.sort(criticalFirst);

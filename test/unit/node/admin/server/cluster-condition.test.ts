@@ -107,6 +107,15 @@ describe('health in a cluster', () => {
     assert.deepEqual(codesOf({ ...pairWithWitness, condition: 'superseded' }), ['superseded']);
   });
 
+  it('leaves only confirmed duplicates to the gateway that sends the alerts of the cluster', () => {
+    const scopes = [2, 1].map((confirmed) => {
+      const duplicates = { confirmed, ids: ['a', 'b'] };
+      const copies = { unmirrored: 0, possibleDoubles: 2, duplicates } as typeof healthy.copies;
+      return statusAlerts({ ...statusOf(pairWithWitness), copies }, Date.now())[0]?.of;
+    });
+    assert.deepEqual(scopes, ['cluster', 'gateway']);
+  });
+
   for (const [word, cluster] of Object.entries(degraded)) {
     it(`has one alert: ${word}`, () => {
       const alerts = statusAlerts(statusOf(cluster), Date.now());

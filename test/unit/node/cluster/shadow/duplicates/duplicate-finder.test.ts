@@ -80,3 +80,24 @@ it('keeps a suspect until the gateway that may have repeated it has responded', 
   assert.equal(a.counts().duplicates.confirmed, 0);
   assert.deepEqual(await advance(DAY_MS), [0, 0]);
 });
+
+it('keeps a suspect that the other gateway has delivered if its own delivery may have been lost in a crash', async (t) => {
+  const { a, b, state, advance, newId } = pair(t);
+  const crashed = newSpoolId('a', 1, state.nowMs - 1);
+  const deletedOnBoth = newSpoolId('a', 1, state.nowMs - 1);
+  const deletedHere = newId();
+  for (const id of [crashed, deletedHere]) b.onDelivered({ id, to: TO, holder: null });
+  a.addSuspects([crashed, deletedOnBoth, deletedHere]);
+  await advance();
+  assert.deepEqual(a.counts(), { possibleDoubles: 1, duplicates: { confirmed: 0, ids: [crashed] } });
+  assert.deepEqual(await advance(DAY_MS), [0, 0]);
+});
+
+it('finds a duplicate that is delivered after the gateways are back in contact', async (t) => {
+  const { a, b, advance, newId } = pair(t);
+  const id = newId();
+  b.onDelivered({ id, to: TO, holder: null });
+  await advance();
+  a.onDelivered({ id, to: TO, holder: 'b' });
+  assert.deepEqual(await advance(), [1, 1]);
+});
