@@ -6,6 +6,7 @@
 import { QUARANTINE_KINDS } from '#domain/mail/quarantine/quarantine-kind.ts';
 import { getOverrideKind } from '#domain/policy/overrides.ts';
 import { formatFailure } from '#domain/policy/reasons.ts';
+import { nullIfFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Input, Output } from '#node/admin/client/api.ts';
 import {
   arg,
@@ -45,8 +46,11 @@ const describeUnreachable = (name: string): string =>
 
 type ClusterList = Output<'queue.heldEverywhere' | 'queue.queuedEverywhere'>;
 
-/** For a list of this gateway's messages: says on standard error how many the other gateways have. */
-function noteMessagesElsewhere({ otherGateways, silent: unreachableGateways }: ClusterList): void {
+/** For a list of this gateway's messages: says on standard error how many the other gateways have. Does not fail the command. */
+async function noteMessagesElsewhere(query: Promise<ClusterList>): Promise<void> {
+  const clusterList = await query.catch(nullIfFailed);
+  if (clusterList === null) return console.error('!  The messages on other gateways could not be counted.');
+  const { otherGateways, silent: unreachableGateways } = clusterList;
   const notes = singleLines(
     otherGateways.map(({ name, total, unread }) => [
       total > 0 &&
@@ -104,7 +108,7 @@ async function listLocalQueue({ api, print }: CommandContext, all: boolean): Pro
         `!  ${plural(messageCount, 'message is', 'messages are')} waiting and will be retried automatically: ${reason}`,
     ),
   );
-  noteMessagesElsewhere(await api.queue.queuedEverywhere.query({ limit: 1 }));
+  await noteMessagesElsewhere(api.queue.queuedEverywhere.query({ limit: 1 }));
 }
 
 const SKIP_REASONS: Readonly<Record<string, string>> = {
@@ -242,8 +246,8 @@ export const commands: Commands = {
       } as const;
       const noteOthers = async (): Promise<void> => {
         if (input.allGateways) return;
-        noteMessagesElsewhere(
-          await api.queue.queuedEverywhere.query({ ...filters, isHereOnly: false, limit: 1 }),
+        await noteMessagesElsewhere(
+          api.queue.queuedEverywhere.query({ ...filters, isHereOnly: false, limit: 1 }),
         );
       };
       if (input.byDomain) {
@@ -351,8 +355,8 @@ export const commands: Commands = {
       });
       printRows(context, rows, lines, notes);
       if (input.allGateways) return;
-      noteMessagesElsewhere(
-        await context.api.queue.heldEverywhere.query({ ...filters, isHereOnly: false, limit: 1 }),
+      await noteMessagesElsewhere(
+        context.api.queue.heldEverywhere.query({ ...filters, isHereOnly: false, limit: 1 }),
       );
     },
   }),

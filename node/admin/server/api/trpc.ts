@@ -195,10 +195,12 @@ const withLogFormatKept = t.middleware(({ ctx, meta, next }) =>
   meta?.isMutation && ctx.keepsLogFormat ? runKeepingLogFormat(() => next()) : next(),
 );
 
-/** A sign-in is no change of the operator's, and an anonymous caller must not learn about the cluster. */
-const withConfirmation = t.middleware(({ ctx, meta, next }) =>
-  ctx.confirmChange && meta?.access !== 'public' ? ctx.confirmChange(() => next()) : next(),
-);
+/** Signing in and dry runs are no changes, although the log may grow meanwhile. An anonymous caller must not learn about the cluster. */
+const withConfirmation = t.middleware(async ({ path, ctx, meta, getRawInput, next }) => {
+  if (!ctx.confirmChange || meta?.access === 'public' || path === 'session.confirm') return next();
+  const input = (await getRawInput().catch(() => null)) as { readonly dryRun?: unknown } | null | undefined;
+  return input?.dryRun === true ? next() : ctx.confirmChange(() => next());
+});
 
 export const router = t.router;
 

@@ -24,7 +24,8 @@ const COUNTERS: Readonly<Record<CountsRequest['topic'], Counter>> = {
     };
   },
   async alerts(services) {
-    const history = await services.alerts.history();
+    // The gateway that asks lists the cluster's incidents itself.
+    const history = (await services.alerts.history()).filter(({ isIncident }) => !isIncident);
     return { raised: history.length, active: history.filter(({ endedAtMs }) => endedAtMs === null).length };
   },
   async tlsResults(services, days) {

@@ -17,6 +17,7 @@ export async function serveServices(
   parts: ServiceDeps,
   given: Partial<AdminServices>,
   signIn: SessionDeps,
+  watchChange?: WebDeps['watchChange'],
 ): Promise<WebServer & { readonly layout: Layout }> {
   const data = await mkdtemp(join(parts.layout.root, 'web-'));
   const settings = settingsSchema.parse({ data, web: { port: 0 } });
@@ -34,6 +35,7 @@ export async function serveServices(
     services,
     signIn,
     forOrganisation,
+    watchChange,
   } as WebDeps);
   return { ...server, layout };
 }

@@ -72,6 +72,24 @@ const count = async (kind: string): Promise<number> =>
   (await events()).filter((event) => event.kind === kind).length;
 const userInput = (name: string) => ({ address: `${name}@example.org`, name });
 
+it('names the gateways that lack a change in a header, but not after a dry run or a failure', async (t) => {
+  const { services, deps } = serverA;
+  const connectionRules = { setRules: async () => null } as never;
+  const at = await serveServices(deps, { ...services, connectionRules }, deps, async (run) => ({
+    result: await run(),
+    findUnconfirmed: async () => ({ gateways: ['gw-2', 'gw-3'], stopsMessages: false }),
+  }));
+  t.after(() => at.stop());
+  const { token } = await make(['door.setRules']);
+  async function setRules(input: object): Promise<unknown[]> {
+    const { end, headers } = await call(token, 'door/setRules', { reason: 'test', ...input }, { at });
+    return [end, headers.get('x-sealgate-unconfirmed')];
+  }
+  assert.deepEqual(await setRules({ source: '' }), ['done', 'gw-2, gw-3']);
+  assert.deepEqual(await setRules({ source: '', dryRun: true }), ['done', null]);
+  assert.deepEqual(await setRules({ source: 1 }), ['400 invalid-input', null]);
+});
+
 describe('a token', () => {
   it('can call what its scope allows, and the log names it and its creator without containing it', async () => {
     const { token, id } = await make(['people.enroll', 'people:read']);

@@ -1,6 +1,7 @@
 /** Which gateways are named after a call. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createOtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { createChangeWatcher, markMessageStopped } from '#node/admin/server/api/unconfirmed-change.ts';
 
@@ -61,4 +62,43 @@ it('covers a message that another gateway has deleted, and a hold that could not
   });
   assert.deepEqual(deleted, { gateways: ['slow', 'down'], stopsMessages: true });
   assert.deepEqual(await watch(false, markMessageStopped), { gateways: ['down'], stopsMessages: true });
+});
+
+/** A pair whose ledger grows with each reading, except for the readings in `failing`. */
+function watchPair(waitUntilStored: () => Promise<boolean>, { failing = [] as number[], alive = true } = {}) {
+  const members = ['self', 'other'].map((node) => ({ node, name: node, role: 'voter', alive }));
+  let readings = 0;
+  const watchChange = createChangeWatcher({
+    gateways: createOtherGateways(
+      {
+        follow: (onView) => onView({ mode: 'voter', self: 'self', quorum: true, members } as never) as never,
+      },
+      { probes: async () => [] },
+    ),
+    ledger: {
+      async head() {
+        if (failing.includes(++readings)) throw new Error('busy');
+        return { position: BigInt(readings) } as never;
+      },
+      offline: { status: async () => ({ changes: 0 }) as never },
+    },
+    peerProxy: { waitUntilStored },
+  });
+  return async () => (await (await watchChange(async () => {})).findUnconfirmed()).gateways;
+}
+
+it('still warns if the ledger could not be read before or after the change', async () => {
+  assert.deepEqual(await watchPair(async () => false, { failing: [1] })(), ['other']);
+  assert.deepEqual(await watchPair(async () => true, { failing: [1] })(), []);
+  assert.deepEqual(await watchPair(async () => false, { failing: [2], alive: false })(), ['other']);
+});
+
+it('waits the full time for a gateway only until it has missed a change, and again once it has caught up', async () => {
+  const late = Promise.withResolvers<boolean>();
+  const responses = [async () => false, () => late.promise, () => sleep(400, true)];
+  const change = watchPair(() => responses.shift()!());
+  assert.deepEqual(await change(), ['other']);
+  assert.deepEqual(await change(), ['other']);
+  late.resolve(true);
+  assert.deepEqual(await change(), []);
 });
