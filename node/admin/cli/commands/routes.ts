@@ -9,6 +9,7 @@ import { findNamedRoute } from '#node/mail/routing/mailer-table.ts';
 import { parseRouteDomain } from '#node/platform/config/address-syntax.ts';
 import { routeSettings } from '#node/platform/config/send-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
+import { mayExist } from '#node/platform/config/stored-secrets.ts';
 import {
   arg,
   type Commands,
@@ -87,9 +88,10 @@ export const commands: Commands = {
       reason: optionalReason,
     },
     async run({ api, settings, print }, { domain, passwordFile: password, reason, ...server }) {
-      const target = Object.values(server).some((value) => value !== undefined)
-        ? requireServer(server)
-        : findPasswordTarget(settings, domain);
+      const hasServer = Object.values(server).some((value) => value !== undefined);
+      if (hasServer && domain !== undefined)
+        throw new UsageError('give either DOMAIN, or --host, --user, --port and --tls');
+      const target = hasServer ? requireServer(server) : findPasswordTarget(settings, domain);
       const result = await api.settings.setRoutePassword.mutate({ ...target, password, reason });
       const missing = result.missingOn.join(', ');
       print(
@@ -168,7 +170,8 @@ function findPasswordTarget({ send: { routes } }: Settings, domain: string | und
     throw new UsageError(
       `there is no route for ${domain} that has a user: add it first with sealgate config set send.routes, or give its --host, --user, --port and --tls`,
     );
-  if (route.passwordFile) throw new UsageError(`this route reads its password from ${route.passwordFile}`);
+  if (route.passwordFile && mayExist(route.passwordFile))
+    throw new UsageError(`this route reads its password from ${route.passwordFile}`);
   const { host, otherHosts, port, tls, user } = route;
   return { host, otherHosts, port, tls, user };
 }

@@ -16,6 +16,7 @@ import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.
 import { parseHost } from '#node/platform/config/address-syntax.ts';
 import { passwordTarget } from '#node/platform/config/merge-shared.ts';
 import { storedPasswordFile } from '#node/platform/config/route-passwords.ts';
+import { mayExist } from '#node/platform/config/stored-secrets.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { readLogLevel, writeLogLevel } from '#node/platform/levels/log-level.ts';
 import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
@@ -127,7 +128,10 @@ function storeRoutePassword(deps: RecordDeps, request: RoutePassword, actor: Act
   if ([host, ...otherHosts].some((name) => /^\s*mx:/i.test(name) || parseHost(name) === null))
     throw new AdminRefusal('malformed', 'host.routeNeedsServer');
   const route = { domain: '*', host, otherHosts, port, tls, user };
-  if (send.credentials?.some((row) => isDeepStrictEqual(passwordTarget(row), passwordTarget(route))))
+  const rows = send.credentials?.filter((row) =>
+    isDeepStrictEqual(passwordTarget(row), passwordTarget(route)),
+  );
+  if (rows?.some(({ passwordFile }) => mayExist(passwordFile)))
     throw new AdminRefusal('not-allowed', 'host.passwordInFile');
   writeDurable(storedPasswordFile(data, route), password);
   return recordAction(deps, { type: 'RoutePasswordSet', host, user }, actor);
