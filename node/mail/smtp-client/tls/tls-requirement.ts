@@ -8,6 +8,7 @@ import type { VerifiedTlsLevel } from '#domain/policy/facts.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { publicTlsOptions } from '#node/platform/fetch/public-cas.ts';
+import { watchPublishedFile } from '#node/platform/files/published-file.ts';
 import { sharedCas } from '#node/platform/levels/shared-secrets.ts';
 import type { StsPolicy } from './sts-policy.ts';
 import type { Tlsa } from './tlsa.ts';
@@ -86,12 +87,20 @@ export type TlsOptionsProvider = (level: TlsLevel, keyExchange?: KeyExchange) =>
 
 export type SmtpTlsOptions = (keyExchange: KeyExchange) => ConnectionOptions;
 
+/** Other gateways follow changes of the file at once, so this one does too. While it is unreadable, the last CAs apply. */
+function watchCaFile(caFile: string): () => readonly string[] {
+  const readCas = (): string[] => [readPemFile(caFile)];
+  const initialCas = readCas();
+  const getCas = watchPublishedFile(caFile, readCas, { error: () => {} });
+  return () => getCas() ?? initialCas;
+}
+
 /**
  * Like `publicTlsOptions`, with a context for each key exchange. Also trusts the CAs in `caFile`, or else the cluster's.
  * Throws if the file is unreadable.
  */
 export function createSmtpTlsOptions(caFile: string | null, context: SecureContextOptions): SmtpTlsOptions {
-  const ownCas = caFile === null ? null : [readPemFile(caFile)];
+  const getCas = caFile === null ? () => sharedCas('sendCas') : watchCaFile(caFile);
   const build = (extraCas: readonly string[]) => ({
     extraCas,
     hybrid: publicTlsOptions(extraCas, { ...context, ecdhCurve: KEY_EXCHANGE_GROUPS.hybrid }),
@@ -99,7 +108,7 @@ export function createSmtpTlsOptions(caFile: string | null, context: SecureConte
   });
   let options: ReturnType<typeof build> | undefined;
   return (keyExchange) => {
-    const extraCas = ownCas ?? sharedCas('sendCas');
+    const extraCas = getCas();
     if (options?.extraCas !== extraCas) options = build(extraCas);
     return options[keyExchange]();
   };

@@ -18,6 +18,7 @@ import { publicCas } from '#node/platform/fetch/public-cas.ts';
 import { buildTlsOptions } from '#node/platform/fetch/trust-options.ts';
 import type { TlsRoot } from '#node/platform/levels/tls-roots.ts';
 import { openSyslog } from '#node/platform/syslog/syslog-connection.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { type TlsCa, tlsCa } from '#test/support/node/mail/receive/tls-ca.ts';
 import { publishTlsRoots, toTlsRoot } from '#test/support/node/pki/tls-roots.ts';
 
@@ -121,6 +122,19 @@ it('adds the CAs of a CA file, except a distrusted root', async () => {
   await assert.rejects(handshake(levels('verified')), /unsuitable certificate purpose/);
   await handshake(levels('opportunistic'));
   await handshake(buildTlsOptions(host, { exclusiveCas: ca.root, extraCas: [] }));
+});
+
+it('stops trusting a CA that is removed from the CA file', async () => {
+  const file = join(ca.folder, 'changing.pem');
+  writeFileSync(file, ca.root);
+  const levels = createTlsOptionsProvider(file);
+  publish([]);
+  const trusting = levels('verified');
+  await handshake(trusting);
+  writeFileSync(file, '');
+  const hasChanged = () => levels('verified').secureContext !== trusting.secureContext;
+  await until(hasChanged, 30_000, () => 'the file was not read again');
+  await assert.rejects(handshake(levels('verified')), /issuer certificate/);
 });
 
 /** Connects to a server that sends exactly these certificates. */
