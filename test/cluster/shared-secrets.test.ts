@@ -9,6 +9,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { after, before, it } from 'node:test';
+import { rootCertificates } from 'node:tls';
 import { SMTPServer } from 'smtp-server';
 import { parse, stringify } from 'yaml';
 import { walkFiles } from '#node/admin/backup/data-files.ts';
@@ -96,8 +97,11 @@ before(async () => {
   relay.on('error', () => {}); // A gateway that stops resets its connections.
   port = await freePort();
   await once(relay.listen(port, '127.0.0.1'), 'listening');
+  // A bundle that needs several entries in the vault.
+  const tlsCaFile = join(folder, 'bundle.pem');
+  writeFileSync(tlsCaFile, [...rootCertificates, readFileSync(tls.root, 'utf8')].join('\n'));
   const routes = [route('stored'), { ...route('file'), passwordFile: passwordFile('file') }];
-  cluster = await ScratchCluster.start({ settings: { send: { routes, tlsCaFile: tls.root } } });
+  cluster = await ScratchCluster.start({ settings: { send: { routes, tlsCaFile } } });
   first = cluster.first;
   writeDurable(storedPasswordFile(first.layout.root, route('stored')), passwords.stored!);
   await addDomain(first, 'acme.example');
@@ -136,6 +140,7 @@ it('takes a shared route and its password in either order, and names the one tha
   const comparison = await cli(first.settingsFile, 'config', 'compare');
   assert.deepEqual([comparison.code, comparison.out.match(/.* is missing on .*/g)], [1, missing]);
   assert.match((await cli(first.settingsFile, 'status')).out, /no password for the route \(after at/);
+  assert.match((await setPassword('after', 'after.example', '--port', '25')).error, /either DOMAIN, or/);
   await succeeds(setPassword('after', 'after.example'));
   await untilSame();
 });
@@ -149,6 +154,12 @@ it('gives a new gateway all passwords and the CA', async () => {
   await untilSame();
   await deliver(second, Object.keys(passwords));
   assert.doesNotMatch((await cli(second.settingsFile, 'status')).out, /no password/);
+  const readAudit = async () => (await cli(first.settingsFile, 'audit', '--actor', 'host/gw-2')).out;
+  await until(
+    async () => (await readAudit()).includes('received from gw-1'),
+    WAIT_MS,
+    () => cluster.output(),
+  );
 });
 
 it('gives a gateway the password that was changed while it was down', async () => {

@@ -72,11 +72,11 @@ const LAYOUT_FATES: Readonly<Record<LayoutPath, FileFate>> = {
   hsm: machine("The state of this machine's token"),
   cluster: machine("This member's identity and credentials"),
   clusterFile: machine("This member's identity"),
-  // A stale copy could undo changes.
   // A backup would keep the keys that an operator has discarded.
   diverged: withoutBackup(
     machine('Changes that a recovery missed, until an operator merges or dismisses them'),
   ),
+  // A stale copy could undo changes.
   etcd: withoutBackup(replicated('Every gateway has the whole log, from which etcd can be started again')),
 
   receiveTls: OWN_CERTIFICATE,
@@ -144,9 +144,9 @@ const LAYOUT_FATES: Readonly<Record<LayoutPath, FileFate>> = {
   conversations: replicated('Every gateway has all marks'),
 
   web: MIXED,
-  // An erasure may finish during a backup, so all are applied again after a restore.
   incidents: replicated("Every gateway has a copy of the cluster's incidents"),
   routeTestResult: withoutBackup(machine('Another machine must test its own routes')),
+  // An erasure may finish during a backup, so all are applied again after a restore.
   erasureProgress: withoutBackup(machine("The erasures that were applied to this gateway's files")),
   restoreMarker: withoutBackup(UNRECORDED),
   settingsFileRecord: machine("This machine's `sealgate.yaml` as last recorded in the log"),

@@ -53,11 +53,13 @@ export function listSecretUses({ data, send, fetch, scan }: Settings): SecretUse
 
 const CERTIFICATE_PEM = /-----BEGIN (?:[A-Z0-9]+ )?CERTIFICATE-----[^-]+-----END [^-]+-----/g;
 
+export const listCertificates = (text: string): string[] => text.match(CERTIFICATE_PEM) ?? [];
+
 /** Returns null if the file is missing or unreadable. A CA file may also hold a private key, which is left out. */
 export function readSecret(kind: SecretUse['kind'], file: string): Buffer | null {
   try {
     if (kind === 'password') return readFileSync(file);
-    const certificates = readCaFile(file).match(CERTIFICATE_PEM) ?? [];
+    const certificates = listCertificates(readCaFile(file));
     return Buffer.from(certificates.map((pem) => `${pem}\n`).join(''));
   } catch {
     return null;

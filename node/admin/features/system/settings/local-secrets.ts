@@ -35,6 +35,12 @@ export interface LocalSecret extends SecretVersion {
   readonly isOwn: boolean;
 }
 
+const toRecordedVersion = ({ content, changedAtMs, isOwn }: LocalSecret) => ({
+  digest: hash('sha256', content),
+  changedAtMs,
+  isOwn,
+});
+
 export type LocalSecrets = ReturnType<typeof openLocalSecrets>;
 
 export function openLocalSecrets(settings: Settings, layout: Layout, clusterId: string) {
@@ -47,12 +53,14 @@ export function openLocalSecrets(settings: Settings, layout: Layout, clusterId: 
   const saved = readJsonFile(layout.secretVersions, recordSchema);
   let versions = saved?.versions ?? {};
 
-  function record(name: string, { content, changedAtMs, isOwn }: LocalSecret): void {
-    const version = { digest: hash('sha256', content), changedAtMs, isOwn };
-    if (isDeepStrictEqual(versions[name], version)) return;
-    const next = { ...versions, [name]: version };
+  function save(next: typeof versions): void {
     writeDurable(layout.secretVersions, JSON.stringify({ clusterId, versions: next }));
     versions = next;
+  }
+
+  function record(name: string, secret: LocalSecret): void {
+    const version = toRecordedVersion(secret);
+    if (!isDeepStrictEqual(versions[name], version)) save({ ...versions, [name]: version });
   }
 
   function listStoredNames(): string[] {
@@ -78,9 +86,9 @@ export function openLocalSecrets(settings: Settings, layout: Layout, clusterId: 
   function readVersion(name: string, file: string, content: Buffer, isOwn: boolean): LocalSecret {
     const known = versions[name]?.isOwn === isOwn ? versions[name] : undefined;
     if (known?.digest === hash('sha256', content)) return { content, changedAtMs: known.changedAtMs, isOwn };
-    const changedAtMs = known
-      ? Math.max(Date.now(), known.changedAtMs + 1)
-      : Math.min(Date.now(), Math.round(statSync(file).mtimeMs));
+    // The file may have changed long ago, while the gateway was down.
+    const modifiedAtMs = Math.min(Date.now(), Math.round(statSync(file).mtimeMs));
+    const changedAtMs = Math.max(modifiedAtMs, known ? known.changedAtMs + 1 : 0);
     record(name, { content, changedAtMs, isOwn });
     return { content, changedAtMs, isOwn };
   }
@@ -90,10 +98,14 @@ export function openLocalSecrets(settings: Settings, layout: Layout, clusterId: 
     record(name, { ...version, isOwn: false });
   }
 
+  function findOwnFile(name: string) {
+    // A standalone gateway keeps its own files to itself.
+    return isMember(settings) ? ownFiles.find(({ storedFile }) => storedFile === toPath(name)) : undefined;
+  }
+
   function read(name: string): LocalSecret | null {
     const path = toPath(name);
-    // A standalone gateway keeps its own files to itself.
-    const own = isMember(settings) ? ownFiles.find(({ storedFile }) => storedFile === path) : undefined;
+    const own = findOwnFile(name);
     const ownContent = own && readSecret(own.kind, own.ownFile);
     if (own && ownContent?.length) return readVersion(name, own.ownFile, ownContent, true);
     const known = versions[name];
@@ -103,17 +115,31 @@ export function openLocalSecrets(settings: Settings, layout: Layout, clusterId: 
     // A CA file that cannot be read now must still be withdrawn when its setting is removed.
     if (own?.kind === 'cas') return known?.isOwn ? { ...known, content: WITHDRAWN, changedAtMs: 0 } : null;
     const content = readSecret('password', path);
-    return content && readVersion(name, path, content, false);
+    if (content === null) return null;
+    // Only a file that `sealgate.yaml` names can add a CA. Any other change of the stored file is undone.
+    if (caFiles.includes(path) && versions[name]?.digest !== hash('sha256', content)) return null;
+    return readVersion(name, path, content, false);
   }
 
-  // After joining another cluster, the earlier one's CAs are not trusted, and its passwords only fill gaps.
-  if (saved && saved.clusterId !== clusterId) {
-    versions = {};
-    for (const name of listStoredNames()) {
-      const content = caFiles.includes(toPath(name)) ? null : readSecret('password', toPath(name));
-      store(name, { content: content ?? WITHDRAWN, changedAtMs: 0 });
+  /** What a gateway brings along only fills gaps: its files are recent even if their contents are outdated. */
+  function startRecord(): void {
+    const initial: typeof versions = {};
+    const add = (name: string, content: Buffer | null, isOwn: boolean): void => {
+      if (content) initial[name] = toRecordedVersion({ content, changedAtMs: 0, isOwn });
+    };
+    // With a record, the stored files are from another cluster, whose CAs are not trusted here.
+    for (const name of saved ? listStoredNames() : []) {
+      if (caFiles.includes(toPath(name))) writeDurable(toPath(name), WITHDRAWN);
+      add(name, readSecret('password', toPath(name)), false);
     }
+    for (const name of ownFiles.map(({ storedFile }) => toName(storedFile))) {
+      const own = findOwnFile(name);
+      if (own) add(name, readSecret(own.kind, own.ownFile), true);
+    }
+    save(initial);
   }
+
+  if (saved?.clusterId !== clusterId) startRecord();
 
   return {
     isKnownName,
@@ -125,9 +151,12 @@ export function openLocalSecrets(settings: Settings, layout: Layout, clusterId: 
     /** Returns null if this gateway has no version. */
     read,
     /** Takes over a version from the vault. A file that `sealgate.yaml` names is never changed. */
-    adopt(name: string, local: LocalSecret | null, shared: SecretVersion): void {
+    adopt(name: string, local: LocalSecret | null, shared: SecretVersion, beforeChange: () => void): void {
       if (local?.content.equals(shared.content)) record(name, { ...shared, isOwn: local.isOwn });
-      else if (!local?.isOwn) store(name, shared);
+      else if (!local?.isOwn) {
+        beforeChange();
+        store(name, shared);
+      }
     },
   };
 }

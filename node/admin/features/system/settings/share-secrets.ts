@@ -2,10 +2,12 @@
  * Keeps this gateway's passwords and CA files in step with the vault (docs/development/adr/0042-shared-secrets.md). The
  * most recent change wins, on whichever gateway it was made.
  */
+import { join } from 'node:path';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { isUnavailable } from '#node/storage/ledger/execute.ts';
 import { type LocalSecret, type LocalSecrets, openLocalSecrets } from './local-secrets.ts';
-import { createSecretVault, type SecretVersion } from './secret-vault.ts';
+import { recordReceivedSecret } from './record-secret.ts';
+import { createSecretVault, type SecretVersion, type VaultSecret } from './secret-vault.ts';
 
 type SharingDeps = Pick<ServiceDeps, 'settings' | 'layout' | 'ledger' | 'keys' | 'log'>;
 
@@ -26,8 +28,10 @@ export function createSecretSharing({
   keys,
   log,
 }: SharingDeps): () => Promise<void> {
-  const vault = createSecretVault(ledger.vault, keys);
+  const vault = createSecretVault(ledger.vault, keys, settings.node);
   const problems = new Map<string, string>();
+  /** A file that cannot be written is tried in every round, but recorded only once. */
+  const recorded = new WeakSet<VaultSecret>();
   let opened: LocalSecrets | null = null;
 
   async function synchronise(secrets: LocalSecrets, name: string, isInVault: boolean): Promise<void> {
@@ -36,7 +40,13 @@ export function createSecretSharing({
     const local = secrets.read(name); // An operator may have entered a password meanwhile.
     const update = local && findUpdate(local, shared);
     if (update) await vault.replace(name, shared, update);
-    else if (shared) secrets.adopt(name, local, shared);
+    else if (shared) secrets.adopt(name, local, shared, () => recordOnce(name, shared));
+    problems.delete(name);
+  }
+
+  function recordOnce(name: string, shared: VaultSecret): void {
+    if (!recorded.has(shared)) recordReceivedSecret({ settings, layout }, join(layout.root, name), shared);
+    recorded.add(shared);
   }
 
   function reportProblem(name: string, error: unknown): void {

@@ -1,5 +1,6 @@
 /** Passwords and CA files that gateways share through the vault. */
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import {
   buildSettingsReport,
   findDifferences,
 } from '#node/admin/features/system/settings/compare-gateways.ts';
+import { readFileEdits } from '#node/admin/features/system/settings/file-edits-state.ts';
 import { createSecretSharing } from '#node/admin/features/system/settings/share-secrets.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
@@ -32,6 +34,7 @@ function createCluster(clusterId = 'first') {
   const state = { hasMajority: true, writes: 0 };
   async function write(name: string, value: Uint8Array): Promise<void> {
     if (!state.hasMajority) throw Object.assign(new Error('no majority'), { code: 'no-quorum' });
+    assert.ok(value.length <= 64 * 1024);
     state.writes++;
     entries.set(name, value);
   }
@@ -39,10 +42,14 @@ function createCluster(clusterId = 'first') {
     names: async () => [...entries.keys()],
     get: async (name: string) => entries.get(name) ?? null,
     put: write,
-    replace: (name: string, _: Uint8Array, to: Uint8Array) => write(name, to),
+    replace: (name: string, _: Uint8Array, to: Uint8Array) => write(name, to).then(() => true),
+    delete: async (name: string) => entries.delete(name),
   };
   const keys = {
-    sealToken: async ({ data }: { data: Buffer }) => data.toString('base64url'),
+    async sealToken({ data }: { data: Buffer }) {
+      assert.ok(data.length <= 20_000);
+      return data.toString('base64url');
+    },
     openToken: async ({ token }: { token: string }) => Buffer.from(token, 'base64url'),
   };
   /** Starts a gateway. With the folder of an earlier one, restarts that with other settings. */
@@ -139,6 +146,84 @@ it('does not let a restored copy of an outdated password win', async () => {
   two.enter('old', Date.now() / 1000 + 3600);
   await settle(start(ROUTE, {}, two.folder), one);
   assert.deepEqual([one.password(), two.password()], ['new', 'new']);
+});
+
+it('dates a password by its entry, also if the gateway failed before it could share it', async () => {
+  const { start } = createCluster();
+  const one = start(ROUTE);
+  const two = start(ROUTE);
+  one.enter('first', 1000);
+  await settle(one, two);
+  two.enter('second', 2000);
+  one.enter('third', 3000);
+  await settle(one);
+  await settle(start(ROUTE, {}, two.folder), one);
+  assert.deepEqual([one.password(), two.password()], ['third', 'third']);
+  two.enter('entered with a slow clock', 500);
+  await settle(start(ROUTE, {}, two.folder), one);
+  assert.equal(one.password(), 'entered with a slow clock');
+});
+
+it("keeps the cluster's password and CAs when a gateway joins with other files", async () => {
+  const { start } = createCluster();
+  const text = `send: { tlsCaFile: ca.pem, routes: [{ ${RELAY}, passwordFile: secret }] }`;
+  const member = start(ROUTE);
+  member.enter('current', 1000);
+  await settle(member, start(CA_FILE, { 'ca.pem': CA }));
+  const joiner = start(text, { secret: 'outdated', 'ca.pem': rootCertificates[1]! });
+  await settle(joiner, member);
+  assert.deepEqual([member.password(), member.cas(), compare(member, joiner).length], ['current', CA, 2]);
+  writeFileSync(join(joiner.folder, 'secret'), 'changed');
+  await settle(joiner, member);
+  assert.equal(member.password(), 'changed');
+});
+
+it('shares a large bundle of CAs, and leaves none of it in the vault when it is replaced', async () => {
+  const { start, entries, errors } = createCluster();
+  const bundle = `${rootCertificates.join('\n')}\n`;
+  const one = start(CA_FILE, { 'ca.pem': bundle });
+  const two = start('');
+  await settle(one, two);
+  assert.deepEqual([errors, two.cas() === bundle], [[], true]);
+  writeFileSync(join(one.folder, 'ca.pem'), CA);
+  await settle(one, two);
+  assert.deepEqual([two.cas(), entries.size], [CA, 1]);
+});
+
+it('undoes an edit of the received CAs instead of sharing it', async () => {
+  const { start } = createCluster();
+  const all = [start(CA_FILE, { 'ca.pem': CA }), start(''), start('')];
+  await settle(...all);
+  writeFileSync(all[1]!.layout.sendCas, rootCertificates[1]!);
+  await settle(...all);
+  assert.deepEqual([all[1]!.cas(), all[2]!.cas()], [CA, CA]);
+});
+
+it('records what it receives and from whom, without the password', async () => {
+  const { start } = createCluster();
+  const one = start(`node: one\nsend: { tlsCaFile: ca.pem, routes: [{ ${RELAY} }] }`, { 'ca.pem': CA });
+  const two = start(ROUTE);
+  one.enter('sesame');
+  await settle(one, two);
+  await settle(start('node: one', {}, one.folder), two);
+  const { pending } = readFileEdits(two.layout)!;
+  const { fingerprint256 } = new X509Certificate(CA);
+  assert.deepEqual(new Set(pending.map(({ reason }) => reason)), new Set(['received from one']));
+  assert.deepEqual(
+    pending
+      .flatMap(({ entries }) => entries)
+      .map(({ name, before, after }) => [
+        name,
+        before.includes(fingerprint256),
+        after.includes(fingerprint256),
+      ]),
+    [
+      ['send.routes password (gw, relay.example:587)', false, false],
+      ['send.tlsCaFile', false, true],
+      ['send.tlsCaFile', true, false],
+    ],
+  );
+  assert.doesNotMatch(JSON.stringify(pending), /sesame/);
 });
 
 it('shares a password file only for the same server, and follows its changes', async () => {
