@@ -138,7 +138,7 @@ it('mark the channel as failing from when their mail domain is removed until it 
 
 it('are not saved again whenever a figure in an active alert changes', async (t) => {
   const { parts } = await gatewayWith(t);
-  const watch = createAlertMonitor(parts);
+  const watch = createAlertMonitor({ ...parts, incidents: NO_INCIDENTS });
   const saved = async (alert: Alert): Promise<string> => {
     await watch.update([alert]);
     return readFileSync(join(parts.layout.web, 'alarms.json'), 'utf8');
