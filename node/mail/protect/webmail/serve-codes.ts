@@ -84,8 +84,9 @@ export const codeHandlers = (ports: CodeHandlerPorts): RequestHandler[] => [
   }),
 
   defineHandler(VERIFY_SHORT_PASSWORD, async ({ mailbox, password }) => {
+    const flag = unknownAccountFlag(ports, mailbox); // Now, because the account may arrive during the pause.
     const [verdict] = await Promise.all([checkPassword(ports, mailbox, password), sleep(MIN_RESPONSE_MS)]);
-    return { ...verdict, ...unknownAccountFlag(ports, mailbox) };
+    return { ...verdict, ...flag };
   }),
 ];
 

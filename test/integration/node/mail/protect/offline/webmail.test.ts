@@ -14,11 +14,15 @@ import { decryptWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { issueCode, verifyCode } from '#node/mail/protect/codes/one-time-codes.ts';
 import type { SystemMessage } from '#node/mail/protect/notices/system-mail.ts';
 import { type Fact, recordFact } from '#node/mail/protect/outbox/outbox.ts';
+import { lookUpNumber } from '#node/mail/protect/sms/phone-numbers.ts';
+import { storeNumber } from '#node/mail/protect/sms/store-number.ts';
 import { publishAccountChanges } from '#node/mail/protect/webmail/account-changes.ts';
 import { createNotificationHandler } from '#node/mail/protect/webmail/apply-notification.ts';
 import { createMailboxHandler } from '#node/mail/protect/webmail/mailbox-requests.ts';
 import { createRecallHandler } from '#node/mail/protect/webmail/sender-requests.ts';
+import { codeHandlers } from '#node/mail/protect/webmail/serve-codes.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
+import { signGrant } from '#node/partners/webmail/protocol/message-link.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import {
   closeAccount,
@@ -243,6 +247,55 @@ describe('a webmail account that was opened offline', () => {
     assert.equal(await verifyCode(portsOf('voter'), subject, issued.code), 'correct');
     await caughtUp('standby');
     assert.equal(await verifyCode(portsOf('standby'), subject, issued.code), 'expired');
+  });
+
+  it('gets its SMS code from the side that has stored the number, and only that side counts guesses', async () => {
+    const recipient = await begin(false);
+    const { name: mailbox, opened } = await open('voter', recipient);
+    const linkKey = await pair.voter.pdfKeys.signInSecret({ purpose: 'links' });
+    await pair.voter.pdfKeys.signInSecret({ purpose: 'codes' });
+    await caughtUp('standby');
+    await pair.cut();
+    const directory = { prefetch: async () => {}, getUserFacts: () => ({ attributes: {} }) };
+    const numberPorts = (side: Side) => ({ ...(portsOf(side) as object), directory }) as never;
+    const number = '+447700900123';
+    await storeNumber(numberPorts('standby'), {
+      spoolId: 'standby.1.SMS',
+      sender: SENDER,
+      recipient,
+      number,
+    });
+    const texts: string[] = [];
+    const grant = signGrant(linkKey, { mailbox, opened, sender: SENDER, signIn: ['sms'] });
+    function request(side: Side, name: string, code = '') {
+      const sms = {
+        findPhoneNumber: async () => (await lookUpNumber(numberPorts(side), recipient)).number,
+        sendSms: async ({ text }: { text: string }) => texts.push(text) && { kind: 'sent' },
+      };
+      const handlers = codeHandlers({ ...(portsOf(side) as object), sms } as never);
+      return handlers
+        .find((handler) => handler.name === name)
+        .run({ grant, method: 'sms', language: 'en', code });
+    }
+    assert.deepEqual(await request('voter', 'send-code'), { kind: 'failed', isAccountUnknown: true });
+    assert.equal((await request('standby', 'send-code')).kind, 'sent');
+    const [code] = /\d{6,}/.exec(texts.join());
+    assert.deepEqual(await request('voter', 'verify-code', code), {
+      kind: 'expired',
+      isAccountUnknown: true,
+    });
+    assert.deepEqual(await request('standby', 'verify-code', '0'), { kind: 'wrong' });
+    await heal();
+    assert.deepEqual(await request('voter', 'verify-code', '0'), { kind: 'wrong' });
+  });
+
+  it('is reported as unknown if it arrives only after a password was checked', async () => {
+    let account: object | undefined;
+    const models = { webmail: { findAccountByName: () => account } };
+    const handler = codeHandlers({ models } as never).find(({ name }) => name === 'verify-short-password');
+    const verdict = handler.run({ mailbox: 'new', password: '1234567890' });
+    account = {};
+    assert.deepEqual(await verdict, { kind: 'wrong', isAccountUnknown: true });
   });
 
   it('is opened once for messages that arrive together', async () => {
