@@ -5,6 +5,7 @@
 
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { createClusterClient } from '#node/cluster/administration/client.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { lazyDocumentProcesses } from '#node/formats/inspection/lazy-processes.ts';
@@ -32,6 +33,7 @@ import { expiryNoticesJob } from '#node/mail/protect/notices/expiry-notices.ts';
 import { openOutbox } from '#node/mail/protect/outbox/outbox.ts';
 import { createPdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
 import { pendingPasswordsJob } from '#node/mail/protect/pdf/pending-passwords.ts';
+import { voidUndisclosedPasswords } from '#node/mail/protect/pdf/undisclosed-passwords.ts';
 import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import type { PipelineResult } from '#node/mail/protect/pipeline/pipeline.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
@@ -435,8 +437,9 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
   shutdown.add(pool);
   /** Counts the messages with recipients split off into the quarantine that may already be releasable. */
   let splitCount = 0n;
+  const onAbandon = (header: SpoolHeader): Promise<void> => voidUndisclosedPasswords(deps, header);
   const quarantine = (job: SpooledJob, reason: string): Promise<void> =>
-    quarantineMessage(job, reason, { layout, keys, journal, finisher, nowMs });
+    quarantineMessage(job, reason, { layout, keys, journal, finisher, nowMs, onAbandon });
   const delayNotices = createDelayNotices({
     ...deps,
     finisher,
@@ -488,6 +491,7 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
     finisher,
     delayNotices,
     quarantine,
+    onAbandon,
     getSplitCount: () => splitCount,
     shutdown,
   };

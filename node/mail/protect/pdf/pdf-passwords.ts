@@ -84,13 +84,15 @@ export function createPdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHa
       const { models, keys } = ports;
       const template = getDomainTemplate(models, request.sender);
       const portalUrl = getPortalUrl(models, request.sender);
-      const { version, origin, spoolId, since } = lookup.password;
+      const { version, origin, spoolId, since, handedOver } = lookup.password;
       const link = buildLink(models, pair, version, request);
       const reply = portalUrl === null ? null : await buildReplyLink(keys, portalUrl, link);
       const stream = pdfPairStream(pair.sender, pair.recipient);
-      // Nobody knows a password whose first message is still deferred.
+      // The sender has not received a password whose first message is still deferred.
       const isUndisclosed = origin === 'made' && ports.state?.reasons.has(spoolId) === true;
-      const isNew = spoolId === request.spoolId || (isUndisclosed && !isAnySender(pair.sender));
+      // A shared password is only for its first sender, and one that went by SMS or messenger is for none.
+      const isForSender = !isAnySender(pair.sender) && !handedOver;
+      const isNew = spoolId === request.spoolId || (isUndisclosed && isForSender);
       const isInDoubt =
         !isNew && (isUndisclosed || (await mayHaveNewerPassword(ports, pair, since, request)));
       const delivery = await resolveDelivery(ports, pair, lookup.password, request);

@@ -30,6 +30,8 @@ interface QuarantinePorts extends Pick<ProtectContext, 'layout' | 'nowMs'> {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly journal: Pick<Journal, 'write'>;
   readonly finisher: Pick<MessageFinisher, 'finish'>;
+  /** Runs before a message leaves the spool unprocessed. `header` has its pending recipients. */
+  readonly onAbandon?: (header: SpoolHeader) => Promise<void>;
 }
 
 export async function quarantineMessage(
@@ -43,6 +45,7 @@ export async function quarantineMessage(
     file = await openSpoolFile(job.path, (box) => keys.openSealedKey({ box }));
     // If even the bounce failed, a later release processes the message normally.
     const { sendBack: _, ...header } = withPendingRecipients(layout, file.header);
+    await ports.onAbandon?.(header);
     await writeToQuarantine(
       layout,
       { ...header, isInterrupted: true },

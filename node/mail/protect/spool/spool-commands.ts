@@ -52,6 +52,8 @@ interface SpoolCommandPorts extends SystemQueuePorts {
   /** By spool id. */
   readonly reasons: ReadonlyMap<string, string>;
   readonly quarantine: (job: SpooledJob, reason: string) => Promise<void>;
+  /** Runs before a message is deleted. `header` has its pending recipients. */
+  readonly onAbandon: (header: SpoolHeader) => Promise<void>;
   readonly isPaused: () => boolean;
 }
 
@@ -99,7 +101,9 @@ export function createSpoolCommands(ports: SpoolCommandPorts): SpoolCalls {
       if (action === 'hold' && isInSpool() && !canQuarantine(await readHeader(spoolId))) return false;
       if (!isInSpool() || untilMs <= Date.now()) return false;
       return dispatcher.withdraw(job, untilMs - Date.now(), async () => {
-        const recipients = (await readHeader(spoolId)).envelope.recipients.map(({ address }) => address);
+        const header = await readHeader(spoolId);
+        if (action === 'delete') await ports.onAbandon(withPendingRecipients(layout, header));
+        const recipients = header.envelope.recipients.map(({ address }) => address);
         removeStaleQuarantineEntries(layout, spoolId, recipients, new Set()); // Left by an attempt that failed halfway.
         await (action === 'hold'
           ? ports.quarantine(job, STOPPED)

@@ -4,9 +4,11 @@ import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { uploadLinkDecider, uploadLinkStream } from '#domain/partners/contact/upload-link.ts';
+import { DEFAULT_PDF_POLICY, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { phoneNumberStream, phoneRecordDecider } from '#domain/partners/sms/phone-record.ts';
 import { issueUploadLinks } from '#node/mail/protect/contact/upload-links.ts';
 import { createPdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
+import { voidUndisclosedPasswords } from '#node/mail/protect/pdf/undisclosed-passwords.ts';
 import { storeNumber } from '#node/mail/protect/sms/store-number.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -170,8 +172,8 @@ describe('the notice about a PDF', () => {
 
   it('dates the password after both sides have issued one, and the sender gets it again', async () => {
     await pair.cut();
-    const issuedAtMs = pair.voter.nowMs();
     await sendPdf('voter', 'six@partner.example');
+    const { since: issuedAtMs } = await on.current('voter', 'six@partner.example');
     pair.real.advance(1000);
     for (const name of ['six', 'seven']) await sendPdf('standby', `${name}@partner.example`);
     await heal();
@@ -206,5 +208,46 @@ describe('the notice about a PDF', () => {
     const state = { reasons: new Map([['voter.1.FIRST', 'no time stamp yet']]) };
     assert.equal((await sendPdf('voter', 'nine@partner.example', { state })).isNew, true);
     assert.equal((await sendPdf('voter', 'nine@partner.example')).isNew, false);
+  });
+
+  it('discloses a new password after the first message was abandoned, for its pending recipients only', async () => {
+    const pending = 'Pending@partner.example';
+    const served = 'served@partner.example';
+    const abandon = (spoolId: string) =>
+      voidUndisclosedPasswords(ports('standby'), {
+        spoolId,
+        envelope: { recipients: [{ address: pending }] },
+      } as never);
+    await pair.cut();
+    const first = await sendPdf('standby', pending, {}, 'standby.1.GONE');
+    await sendPdf('standby', served, {}, 'standby.1.GONE');
+    await abandon('standby.1.OTHER');
+    assert.equal((await sendPdf('standby', pending)).isNew, false);
+    await abandon('standby.1.GONE');
+    const next = await sendPdf('standby', pending);
+    assert.deepEqual([next.isNew, next.version === first.version], [true, false]);
+    assert.equal((await sendPdf('standby', served)).isNew, false);
+    await heal();
+    assert.equal((await sendPdf('voter', pending)).version, next.version);
+  });
+
+  it("does not disclose a deferred message's password that all senders share", async (t) => {
+    async function setPolicy(value: object): Promise<void> {
+      const command = { value, hasWebmail: false, at: pair.voter.nowMs() } as never;
+      await execute(
+        pair.voter.ledger,
+        pdfPolicySetting,
+        pdfPolicySetting.stream,
+        command,
+        pair.real.by('cli'),
+      );
+      for (const side of ['voter', 'standby'] as const) await on.caughtUp(side);
+    }
+    t.after(() => setPolicy(DEFAULT_PDF_POLICY));
+    await setPolicy({ ...DEFAULT_PDF_POLICY, passwordPer: 'recipient' });
+    await sendPdf('voter', 'shared@partner.example', {}, 'voter.1.SHARED');
+    const state = { reasons: new Map([['voter.1.SHARED', 'no time stamp yet']]) };
+    const second = await sendPdf('voter', 'shared@partner.example', { state });
+    assert.deepEqual([second.isNew, second.issuedAtMs !== undefined], [false, true]);
   });
 });
