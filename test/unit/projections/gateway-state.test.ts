@@ -508,7 +508,7 @@ describe('the shape of a snapshot', () => {
       .digest('hex');
     assert.deepEqual(
       { format: READ_MODELS_FORMAT, shape },
-      { format: 48, shape: '70d28a73eb61424994b364a0a982b323d09fdaa41b49e10f54b8f6e82de0bfb2' },
+      { format: 49, shape: 'dc8cb31d81472ae98522017c4221fd09fb572eae67db21c14cf191cc78c49a95' },
     );
   });
 });
