@@ -136,6 +136,8 @@ describe('a pair that loses its voter while the standby is out of date', () => {
     assert.match(out, /KeyGenerated .* dora@example.org +to merge/);
     assert.match(out, /MailDomainAdded .*missed.example +- /);
     assert.ok(!out.includes(ERASED));
+    const removal = await succeeds(run(standby, 'cluster', 'remove', 'gw-1', '--dry-run'));
+    assert.match(removal.out, /only gw-1 has diverged events with \d private keys/);
     const dismissal = await run(standby, 'cluster', 'dismiss-diverged', '--reason', 'too early');
     assert.equal(dismissal.code, 1);
     assert.match(dismissal.error, /could never be decrypted/);

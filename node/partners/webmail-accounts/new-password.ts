@@ -110,7 +110,10 @@ export async function resetPassword(
     accounts.filter((account) => sender === '' || isAccountFor(ports.models, account, sender)),
   );
   // The reset makes them all equally trustworthy, so this one is then preferred.
-  const primary = currentAccounts.find(({ isSuperseded }) => !isSuperseded) ?? currentAccounts[0];
+  const primary =
+    currentAccounts.find(({ isSuperseded }) => !isSuperseded) ??
+    currentAccounts.find(({ isRecovered }) => !isRecovered) ??
+    currentAccounts[0];
   if (!primary) return { kind: 'refused', refusal: 'unknown' };
   const stream = accountStream(primary);
   const result = await resetAccountPassword(ports, stream, format, options, metaForAccount(meta, primary));

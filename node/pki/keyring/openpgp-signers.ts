@@ -8,7 +8,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress, domainSignerAddress } from '#domain/users/domain-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { listVisiblePartnerKeys } from '#projections/upload-trust.ts';
-import { listOwnOpenPgpKeys } from './own-keys.ts';
+import { listOwnOpenPgpKeys, type OwnOpenPgpKey } from './own-keys.ts';
 
 /** The candidate keys, and whether each is trusted. */
 export interface OpenPgpSigners {
@@ -37,7 +37,7 @@ export function findOpenPgpSigners(
       ...(key.status === 'revoked' && { blocked: 'revoked' as const }),
       ...(key.status === 'distrusted' && { blocked: 'not-trusted' as const }),
     })),
-    ...listOwnOpenPgpKeys(models, address).map((key) => ({
+    ...listOwnSigners(models, address).map((key) => ({
       publicKey: key.publicKey,
       fingerprint: key.fingerprint,
       trusted: true,
@@ -45,6 +45,10 @@ export function findOpenPgpSigners(
   ]);
   return { keys };
 }
+
+/** A key from diverged events only decrypts, so a signature made with it proves nothing. */
+const listOwnSigners = (models: ReadModels, address: string): OwnOpenPgpKey[] =>
+  listOwnOpenPgpKeys(models, address).filter(({ keyId }) => !models.ownKeys.get(keyId)?.facts.recovered);
 
 /** Keys that name the domain's gateway. `gatewayOf` is set only if they are assigned to the domain or are our own. */
 function listGatewayKeys(models: ReadModels, domain: string): OpenPgpSigners['keys'] {
@@ -61,10 +65,8 @@ function listGatewayKeys(models: ReadModels, domain: string): OpenPgpSigners['ke
         ? { publicKey, fingerprint, trusted: true, gatewayOf: domain }
         : { publicKey, fingerprint, trusted: status === 'trusted' };
     });
-  const ownEntries = listOwnOpenPgpKeys(models, domainKeysAddress(domain)).map(
-    ({ publicKey, fingerprint }) => {
-      return { publicKey, fingerprint, trusted: true, gatewayOf: domain };
-    },
-  );
+  const ownEntries = listOwnSigners(models, domainKeysAddress(domain)).map(({ publicKey, fingerprint }) => {
+    return { publicKey, fingerprint, trusted: true, gatewayOf: domain };
+  });
   return [...partnerEntries, ...ownEntries];
 }

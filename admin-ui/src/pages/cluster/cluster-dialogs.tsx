@@ -19,6 +19,7 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { useForm } from '#ui/components/use-form.ts';
+import { DivergenceLossNotice } from './divergence-card.tsx';
 import { HistoryLossNotice } from './history-copies.tsx';
 import { StepList } from './operation-progress.tsx';
 import { ReplacementDialog } from './replacement-dialog.tsx';
@@ -159,6 +160,7 @@ function ReplaceDialog({ member, onClose, onStarted }: ReplaceDialogProps) {
             <StepList steps={steps.map((step) => t(`cluster.replace.step.${step}`, { name, spare }))} />
             <BodyText>{t('cluster.replace.later')}</BodyText>
             <HistoryLossNotice member={member} isDrained={alive === true} />
+            <DivergenceLossNotice member={member} />
           </>
         )}
       </QueryResult>
@@ -309,6 +311,7 @@ function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProp
       <Stack gap="sm">
         <StepList steps={steps.map((step) => t(`cluster.remove.step.${step}`, { name }))} />
         <HistoryLossNotice member={member} isDrained={shouldDrain} />
+        <DivergenceLossNotice member={member} />
         {isOnline && <Checkbox label={t('cluster.remove.withoutDrain')} {...form.checkbox('withoutDrain')} />}
         {canShrinkToPair && <Checkbox label={t('cluster.remove.toPair')} {...form.checkbox('toPair')} />}
       </Stack>

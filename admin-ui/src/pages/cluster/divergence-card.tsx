@@ -8,7 +8,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { CLUSTER_QUERIES } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
-import type { DivergedEventRow, Divergence } from '#ui/api/types.ts';
+import type { ClusterMember, DivergedEventRow, Divergence } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { Dialog } from '#ui/components/dialog.tsx';
@@ -37,16 +37,32 @@ const QUERIES = [...CLUSTER_QUERIES, trpc.divergences];
 const formatCounts = (t: TFunction, counts: Counts): string[] =>
   counts.map(({ kind, count }) => `${t(`diverged.kind.${kind}`)}: ${formatNumber(count)}`);
 
-export function DivergenceCards() {
-  const { t } = useTranslation();
+function useDivergences() {
   const can = useCan();
-  const { data, error } = useQuery(
+  return useQuery(
     trpc.divergences.list.queryOptions(undefined, {
       enabled: can('divergences.list'),
       refetchInterval: ({ state }) =>
         state.data?.some(({ contents }) => !contents) ? UNREACHABLE_POLL_MS : false,
     }),
   );
+}
+
+/** For a gateway that is about to be removed. No other gateway has a copy of its diverged events. */
+export function DivergenceLossNotice({ member: { name, role } }: { member: ClusterMember }) {
+  const { t } = useTranslation();
+  const { data = [] } = useDivergences();
+  const isAtRisk = data.some(
+    ({ gateway, contents }) => contents === null || (gateway === name && contents.pending.length > 0),
+  );
+  return (
+    isAtRisk && role !== 'witness' && <Notice tone="bad">{t('diverged.beforeRemoval', { name })}</Notice>
+  );
+}
+
+export function DivergenceCards() {
+  const { t } = useTranslation();
+  const { data, error } = useDivergences();
   if (data === undefined) return <LoadFailure title={t('diverged.title')} error={error} />;
   return data.map((divergence) => <DivergenceCard key={divergence.id} divergence={divergence} />);
 }

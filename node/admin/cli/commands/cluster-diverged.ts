@@ -1,5 +1,5 @@
 /** `sealgate cluster diverged`: the events that a recovery missed, and that a returning gateway brought back. */
-import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import { CommandFailed, nullIfFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import {
   type Commands,
@@ -128,6 +128,24 @@ export const divergedCommands: Commands = {
     },
   }),
 };
+
+/** For a gateway that is about to be removed. No other gateway has a copy of its diverged events. */
+export async function divergenceLossWarnings(
+  api: Api,
+  { divergences }: Output<'cluster.status'>,
+  member: { readonly name: string; readonly role: string } | undefined,
+): Promise<string[]> {
+  if (divergences.length === 0 || !member || member.role === 'witness') return [];
+  const { name } = member;
+  const rows = await api.divergences.list.query().catch(nullIfFailed);
+  const advice = 'merge them first (sealgate cluster merge-diverged), and keep its data directory until then';
+  const unknown = `!! ${name} may have diverged events with keys that have not been merged; ${advice}`;
+  return (rows ?? [{ gateway: null, contents: null }]).flatMap(({ gateway, contents }) => {
+    if (contents === null) return unknown;
+    if (gateway !== name || contents.pending.length === 0) return [];
+    return `!! only ${name} has diverged events with ${formatCounts(contents.pending)}; ${advice}`;
+  });
+}
 
 async function findDivergence(api: Api, id: string | undefined): Promise<Divergence> {
   const rows = await api.divergences.list.query();

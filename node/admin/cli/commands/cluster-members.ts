@@ -22,6 +22,7 @@ import {
   type Values,
 } from '../core/command.ts';
 import { createProgressReporter, flatten, indent, type Lines, plural } from '../core/output.ts';
+import { divergenceLossWarnings } from './cluster-diverged.ts';
 import { historyLossWarnings, historySteps } from './cluster-history.ts';
 import { fetchHsmKeys } from './master-key.ts';
 
@@ -84,7 +85,11 @@ export const membershipCommands: Commands = {
     async run({ api, print }, { member, withoutDrain, cancel, dryRun, reason }) {
       const status = await api.cluster.status.query();
       const history = await describeHistory(api, findMember(status, member), withoutDrain);
-      const warnings = [...unreplicatedMailWarnings(status, member, withoutDrain), ...history.warnings];
+      const warnings = [
+        ...unreplicatedMailWarnings(status, member, withoutDrain),
+        ...history.warnings,
+        ...(await divergenceLossWarnings(api, status, findMember(status, member))),
+      ];
       if (dryRun) {
         const plan = await api.cluster.replacePlan.query({ member });
         const steps = flatten([history.steps, replacementSteps(plan)]);
@@ -158,7 +163,11 @@ async function removeMember(
     removalSteps(member, status, withoutDrain, history.steps),
     await hsmKeyWarning(api, member),
   ]);
-  const warnings = [...unreplicatedMailWarnings(status, node, withoutDrain), ...history.warnings];
+  const warnings = [
+    ...unreplicatedMailWarnings(status, node, withoutDrain),
+    ...history.warnings,
+    ...(await divergenceLossWarnings(api, status, member)),
+  ];
   if (dryRun) return print({ member: node, steps, warnings }, steps, warnings);
   requireOption(reason, 'reason');
   if (cancel) return cancelDeparture(context, member, reason);

@@ -38,16 +38,17 @@ export interface DivergedLog {
 /** The logs of recorded divergences that are still in this data directory, including those that earlier releases kept. */
 export async function listDivergedLogs(
   ledger: DivergencePorts['ledger'],
-  { root }: Layout,
+  { root, diverged }: Layout,
 ): Promise<DivergedLog[]> {
   return (await ledger.readStream(CLUSTER_STREAM)).flatMap((stored) => {
     const event = decodeEvent<ClusterEvent>(clusterDecider, stored);
     if (event.type !== 'DivergenceFound') return [];
     // The data directory may have been moved since.
     const recorded = parseKeptFolder(stored.reason);
-    const folder = join(root, basename(dirname(recorded)), basename(recorded));
-    const isHere =
-      recorded !== '' && [DATABASE, DELETED_DATABASE].some((name) => existsSync(join(folder, name)));
+    const parent = basename(dirname(recorded));
+    const folder = join(root, parent, basename(recorded));
+    const isSetAside = parent === basename(diverged) || parent.startsWith('before-join-');
+    const isHere = isSetAside && [DATABASE, DELETED_DATABASE].some((name) => existsSync(join(folder, name)));
     return isHere ? [{ id: divergenceId(event), folder }] : [];
   });
 }

@@ -139,7 +139,7 @@ async function ensureAccount(
   const createMeta = (reason: string) =>
     nodeMeta(node, `webmail|${reason}|${spoolId}|${recipient}`, reason, nowMs());
   const openAccounts = listAccountsForSender(models, recipient, sender).filter(
-    ({ status }) => status === 'open',
+    ({ status, isRecovered }) => status === 'open' && !isRecovered,
   );
   // Where users choose their own passwords, senders do not expect to pass one on.
   const needsPassword =

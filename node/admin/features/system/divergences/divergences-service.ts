@@ -24,6 +24,7 @@ import type {
   DivergenceRow,
 } from './divergence-types.ts';
 import { createLocalDivergences } from './local-divergences.ts';
+import { withMergeApprovals } from './merge-approvals.ts';
 
 const READ_TIMEOUT_MS = MINUTE_MS / 2;
 const MERGE_TIMEOUT_MS = 10 * MINUTE_MS; // Each erasure searches the whole log.
@@ -74,7 +75,11 @@ export function divergencesService(deps: DivergenceDeps) {
   }
 
   async function findHolder(id: string): Promise<Holder | null> {
-    const contents = await local.contents(id).catch(throwRefusal);
+    // Events in a damaged file must still be listed, so that they can be dismissed.
+    const contents = await local.contents(id).catch(({ message }: Error) => {
+      deps.log.error({ id, error: message }, 'cannot read the diverged events');
+      return null;
+    });
     if (contents) return { node: null, name: settings.node, contents };
     const responses = await gateways.queryAll((node) =>
       sendRequest(peerProxy, node, CONTENTS, { id }, READ_TIMEOUT_MS),
@@ -87,6 +92,16 @@ export function divergencesService(deps: DivergenceDeps) {
   }
 
   const unreachable = (): AdminRefusal => new AdminRefusal('unavailable', 'cluster.divergenceUnreachable');
+
+  async function mergeOn(holder: Holder, id: string, actor: Actor): Promise<DivergenceMergeResult> {
+    const result =
+      holder.node === null
+        ? await local.merge(id, actor).catch(throwRefusal)
+        : await sendRequest(peerProxy, holder.node, MERGE, { id, actor }, MERGE_TIMEOUT_MS);
+    if (!result) throw unreachable();
+    if ('refused' in result) throw new AdminRefusal('not-allowed', quotedText({ message: result.refused }));
+    return result;
+  }
 
   return {
     /** Those that have not been dismissed. */
@@ -123,13 +138,7 @@ export function divergencesService(deps: DivergenceDeps) {
       checkLogFormatFor(deps, 'DivergenceMerged');
       const holder = await findHolder(id);
       if (!holder) throw unreachable();
-      const result =
-        holder.node === null
-          ? await local.merge(id, actor).catch(throwRefusal)
-          : await sendRequest(peerProxy, holder.node, MERGE, { id, actor }, MERGE_TIMEOUT_MS);
-      if (!result) throw unreachable();
-      if ('refused' in result) throw new AdminRefusal('not-allowed', quotedText({ message: result.refused }));
-      return result;
+      return withMergeApprovals(deps, id, holder.contents.pending, actor, () => mergeOn(holder, id, actor));
     },
     /** The gateway that has the events then deletes them. Needs `force` unless everything is known to be merged. */
     async dismiss({ id, force }: { id: string; force: boolean }, actor: Actor): Promise<void> {

@@ -6,6 +6,7 @@ import {
   type CaEvent,
   type CaPurpose,
   caDecider,
+  caStream,
   ROOT_CA_ID,
 } from '#domain/pki/certificates/certificate-authority.ts';
 import { ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
@@ -25,10 +26,12 @@ export async function planCas(
   let hasOtherRoot = false;
   for (const event of created) {
     const facts = decodeEvent<CaEvent>(caDecider, event);
-    if (facts.type !== 'AuthorityCreated') continue;
+    if (facts.type !== 'AuthorityCreated' || event.stream !== caStream(facts.authorityId)) continue;
     const { authorityId, purpose, sha256 } = facts;
     const existing = await readCa(context.deps, authorityId);
-    const certificate = certificates.find((candidate) => candidate.facts.sha256 === sha256)?.event;
+    const certificate = certificates.find(
+      (candidate) => candidate.facts.sha256 === sha256 && candidate.facts.usages.includes('ca'),
+    )?.event;
     const sources = certificate ? [event, certificate] : [event];
     const { requests } = (await readIssuingCas(context.deps)).state;
     // The id is part of the CRL's URL, so it cannot be changed.
@@ -60,7 +63,9 @@ async function mergeCa(
   // The key of a CA that waited for its certificate may be older than the divergence.
   const keyEvents = context.streams.get(keyStream(keyId)) ?? [];
   const key = foldStream(keyRecordDecider, keyEvents);
-  if (key.status !== 'absent') events.push(copyKey(context, keyEvents[0]!, key.facts));
+  const isNew = (await context.log.read(keyStream(keyId))).length === 0;
+  if (isNew && key.status !== 'absent' && key.facts.owner.kind === 'authority')
+    events.push(copyKey(context, keyEvents[0]!, key.facts));
   const choose = (id: string, step: number): NewEvent => {
     const chosen = { type: 'IssuingAuthorityChosen', purpose, authorityId: id, at: source.atMs } as const;
     return context.copy(source, { stream: ISSUING_STREAM, ...encodeEvent(issuingDecider, chosen) }, step);

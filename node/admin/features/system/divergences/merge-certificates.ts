@@ -1,13 +1,14 @@
-/** Merges the certificates that our CAs issued, so that they can be revoked. None is assigned to its user. */
+/** Merges the certificates that our CAs issued, so that they can be revoked. None is assigned to its user, or trusted. */
 import type { NewEvent } from '#consensus/event-log.ts';
 import { decodeEvent, encodeEvent } from '#domain/kernel/decider.ts';
 import {
   type CertificateEvent,
   certificateDecider,
+  certificateStream,
   isBlankCertificate,
 } from '#domain/pki/certificates/certificate.ts';
 import { type CaEvent, caDecider, caStream } from '#domain/pki/certificates/certificate-authority.ts';
-import { decodeAll } from '#node/mail/protect/offline/merge-rule.ts';
+import { type Change, decodeAll } from '#node/mail/protect/offline/merge-rule.ts';
 import { readCa } from '#node/pki/ca/own-ca.ts';
 import type { DivergedEvent } from '#node/storage/ledger/diverged-events.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
@@ -26,6 +27,7 @@ export async function listDivergedCertificates(context: MergeContext): Promise<D
     const facts = decodeEvent<CertificateEvent>(certificateDecider, event);
     if (facts.type !== 'CertificateIssued' && (facts.type !== 'CertificateImported' || event.isErased))
       continue;
+    if (event.stream !== certificateStream(facts.sha256)) continue;
     if ((await context.log.read(event.stream)).length === 0 || (await context.isRecorded(event)))
       certificates.push({ event, facts });
   }
@@ -53,8 +55,7 @@ export async function planCertificates(
 
 async function mergeCertificate(context: MergeContext, certificate: DivergedCertificate): Promise<void> {
   const { event, facts } = certificate;
-  const copy = await copyCertificate(context, certificate);
-  await context.merge({ merge: async (change) => change }, [copy]);
+  await context.merge({ merge: async (change) => change }, await copyCertificate(context, certificate));
   if (!isBlankCertificate(facts)) return;
   // Its owner was erased, so nobody has its key.
   const { ca, ledger } = context.deps;
@@ -64,11 +65,21 @@ async function mergeCertificate(context: MergeContext, certificate: DivergedCert
   await execute(ledger, certificateDecider, event.stream, erase, metaForStep(meta, 'erase'));
 }
 
+/** It is distrusted from the start. As the one trusted last, it would otherwise be chosen for new mail to its addresses. */
+export async function copyCertificate(
+  context: MergeContext,
+  certificate: DivergedCertificate,
+): Promise<Change> {
+  const { event } = certificate;
+  const distrusted = encodeEvent(certificateDecider, { type: 'CertificateDistrusted', at: event.atMs });
+  return [await copyFirstEvent(context, certificate), context.copy(event, distrusted, 1)];
+}
+
 /**
  * A certificate whose CA could not be merged is recorded as imported. Its CA's id is unknown here or belongs to another
  * CA, whose CRL would have no effect on it.
  */
-export async function copyCertificate(
+async function copyFirstEvent(
   context: MergeContext,
   { event, facts }: DivergedCertificate,
 ): Promise<NewEvent> {

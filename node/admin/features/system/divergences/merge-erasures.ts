@@ -3,6 +3,7 @@
  * log by its digest.
  */
 import { addressKey } from '#domain/formats/address/address.ts';
+import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import { erasureDecider, erasureStream } from '#domain/users/erasure/erasure.ts';
 import { replaceAddresses } from '#domain/users/erasure/mentions.ts';
 import { addressDigest, type Pseudonym, PseudonymIndex } from '#domain/users/erasure/pseudonym.ts';
@@ -25,6 +26,7 @@ export async function repeatErasures(
     // The address comes before its aliases, which its erasure normally covers.
     const known = erasure.digests.flatMap((digest) => addresses.get(digest) ?? []);
     for (const [index, address] of known.entries()) {
+      if (parseDomainKeysAddress(address) !== null) continue; // No operator can erase a domain's keys.
       await awaitReadModels(deps);
       const latest = deps.models.erasures.findLatest(address);
       if (latest && !latest.inProgress && latest.position > base) continue;

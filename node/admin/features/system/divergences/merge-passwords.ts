@@ -120,7 +120,7 @@ async function mergeAccount(context: MergeContext, sources: readonly DivergedEve
     if (stored.length !== first.version - 1 || (await log.isErased(address))) return [];
     // The rule takes an account's whole history with its opening, and applies an operator's closure of the address.
     const events = first.kind === ACCOUNT_OPENED ? await rule.merge([change[0]], log) : change;
-    return hasKind(change, ACCOUNT_OPENED) ? [...events, context.copy(first, recovered, 1)] : events;
+    return [...events, context.copy(first, recovered, 1)];
   };
   await context.merge({ merge }, change);
 }

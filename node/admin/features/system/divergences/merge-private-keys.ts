@@ -25,6 +25,7 @@ export async function planPrivateKeys(
     const key = foldStream(keyRecordDecider, events);
     if (key.status === 'absent' || key.facts.owner.kind !== 'person' || hasSuccessor(key)) continue;
     const { facts } = key;
+    if (stream !== keyStream(facts.keyId)) continue; // It would give its owner the use of another key.
     const { address } = key.facts.owner;
     const isMerged = await context.isRecorded(first);
     // Both sides may have imported it, or merged it from the same offline journal.
@@ -64,7 +65,7 @@ async function mergeKey(
   // A key with several owners has a record for each, and the first brings the certificates.
   for (const certificate of certificates)
     if (isMerged || !(await context.isRecorded(certificate.event)))
-      copies.push(await copyCertificate(context, certificate));
+      copies.push(...(await copyCertificate(context, certificate)));
   const rule = keyMergeRule(context.deps);
   await context.merge(
     {

@@ -5,7 +5,7 @@
 import { apiTokenDecider } from '#domain/admin/api-tokens/api-token.ts';
 import { operatorDecider } from '#domain/admin/operators/operator.ts';
 import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
-import type { Decider } from '#domain/kernel/decider.ts';
+import { type Decider, foldStream } from '#domain/kernel/decider.ts';
 import { type DeviceCertificate, deviceDecider } from '#domain/mail/devices/device.ts';
 import { dkimDecider } from '#domain/mail/dkim/dkim-keys.ts';
 import { uploadLinkDecider } from '#domain/partners/contact/upload-link.ts';
@@ -24,7 +24,7 @@ import { userDecider } from '#domain/users/user.ts';
 import { countOtherAdministrators } from '#node/admin/features/access/operators/operators-service.ts';
 import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-openpgp.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
-import { type Change, hasKind } from '#node/mail/protect/offline/merge-rule.ts';
+import type { Change } from '#node/mail/protect/offline/merge-rule.ts';
 import type { DivergedEvent } from '#node/storage/ledger/diverged-events.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { MergeContext, MergeItem } from './merge-context.ts';
@@ -180,12 +180,25 @@ async function planUnknownKey(
   first: DivergedEvent,
   source: DivergedEvent,
 ): Promise<Step | null> {
-  if (!hasKind([first], 'CertificateImported', 'PartnerKeyImported') || first.isErased) return null;
+  if (first.isErased || !isBlockedImport(first, source)) return null;
   if ((await context.log.read(first.stream)).length > 0) return null;
   const change: Change = [context.copy(source), context.copy(first, {}, source.version)];
   const merge = async (): Promise<Change> =>
     (await context.log.read(first.stream)).length > 0 ? [change[0]] : [change[1]!, change[0]];
   return { state: 'pending', apply: () => context.merge({ merge }, change) };
+}
+
+function isBlockedImport(first: DivergedEvent, source: DivergedEvent): boolean {
+  if (first.kind === 'CertificateImported' && Object.hasOwn(certificateDecider.schemas, source.kind)) {
+    const certificate = foldStream(certificateDecider, [first, source]);
+    return certificate.status === 'known'
+      ? certificate.trust === 'distrusted'
+      : certificate.status === 'revoked';
+  }
+  if (first.kind !== 'PartnerKeyImported' || !Object.hasOwn(partnerKeyDecider.schemas, source.kind))
+    return false;
+  const { status } = foldStream(partnerKeyDecider, [first, source]);
+  return status === 'revoked' || status === 'distrusted';
 }
 
 async function planCertificateRevocation(context: MergeContext, source: DivergedEvent): Promise<Step | null> {

@@ -1,6 +1,7 @@
 /** What the commands for diverged events say, and their exit codes. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { divergenceLossWarnings } from '#node/admin/cli/commands/cluster-diverged.ts';
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 
 const keys = [{ kind: 'private-key', count: 2 }];
@@ -44,4 +45,16 @@ it('warns before a dismissal unless everything is known to be merged', async () 
   assert.equal(await warns(row.contents), true);
   assert.equal(await warns(null), true);
   assert.equal(await warns({ pending: [], conflicts: [] }), false);
+});
+
+it('warns before the removal of a gateway that may have unmerged keys', async () => {
+  const warn = async (name: string, listed: object): Promise<string> => {
+    const api = { divergences: { list: { query: async () => [listed] } } };
+    const member = { name, role: 'voter' };
+    return (await divergenceLossWarnings(api as never, { divergences: [row] } as never, member)).join();
+  };
+  assert.match(await warn('gw-1', row), /only gw-1 has diverged events with 2 private keys/);
+  assert.match(await warn('gw-1', { ...row, gateway: null, contents: null }), /gw-1 may have/);
+  assert.equal(await warn('gw-2', row), '');
+  assert.equal(await warn('gw-1', { ...row, contents: { pending: [], conflicts: [] } }), '');
 });

@@ -5,10 +5,16 @@
  * @story
  */
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, readFileSync, renameSync } from 'node:fs';
+import { cpSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { createMessage, decrypt, decryptKey, encrypt, readKey, readMessage, readPrivateKey } from 'openpgp';
+import { approvalDecider, approvalStream } from '#domain/admin/approvals/approval.ts';
+import {
+  APPROVAL_POLICY_STREAM,
+  type ApprovalPolicy,
+  approvalPolicyDecider,
+} from '#domain/admin/approvals/approval-policy.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import { currentPassword, pdfPairStream, replyPasswords } from '#domain/partners/pdf/pdf-pair.ts';
 import { pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
@@ -21,17 +27,19 @@ import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-open
 import { divergencesService } from '#node/admin/features/system/divergences/divergences-service.ts';
 import { createDivergenceCleaner } from '#node/admin/features/system/divergences/local-divergences.ts';
 import { executeErasure } from '#node/admin/features/users/erasure/erase.ts';
-import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
 import {
   listDivergedLogs,
   preserveDivergence,
 } from '#node/cluster/membership/generation/preserve-divergence.ts';
 import { openLocalLog } from '#node/cluster/membership/member/member-log.ts';
 import { ensurePassword, readPair } from '#node/partners/pdf-passwords/pair-passwords.ts';
-import { openAccount } from '#node/partners/webmail-accounts/new-password.ts';
+import { openAccount, resetPassword } from '#node/partners/webmail-accounts/new-password.ts';
 import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { provisionOpenPgpKey, renewOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { findIssuingCa, readCa, readIssuingCas } from '#node/pki/ca/own-ca.ts';
+import { findEncryptionCertificate } from '#node/pki/keyring/encryption-keys.ts';
+import { findOpenPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
 import { listDecryptionCertificates, listDecryptionOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import { createPdfKeysClient } from '#node/pki/keys/client.ts';
 import { toNewEvent } from '#node/storage/ledger/execute.ts';
@@ -167,6 +175,7 @@ before(async () => {
   for (const name of ['revoked-there', 'revoked-here']) made[name] = await old.smime(user(name));
   for (const name of ['renewed', 'compromised']) made[name] = await old.openPgp(user(name));
   await old.pdf(client('erased-there'));
+  await old.webmail(client('reset'));
   current = toSide(await realParts(null, old.deps.layout));
   service = divergencesService(current.deps);
   from = (await old.deps.ledger.head()).position + 1n;
@@ -188,6 +197,8 @@ before(async () => {
   for (const name of ['only-there', 'both', 'erased-later'])
     made[`pdf ${name}`] = await old.pdf(client(name));
   for (const name of ['only-there', 'both']) made[`webmail ${name}`] = await old.webmail(client(name));
+  const reset = { by: 'operator', spoolId: '', sender: '', reopen: false } as const;
+  await resetPassword(old.deps, client('reset'), { ...POLICY, isShort: true }, reset, old.by());
   await old.pdf(client('unknown-here'));
   for (const name of ['erased-there', 'unknown-here']) await old.erase(client(name));
   await old.stage.addOperator('intruder', 'administrator');
@@ -233,11 +244,42 @@ describe('diverged events', () => {
   });
 });
 
+async function requireApprovals(acts: ApprovalPolicy): Promise<void> {
+  const command = { type: 'SetApprovalPolicy', acts, approverCount: 2 } as const;
+  await perform(current.deps, approvalPolicyDecider, APPROVAL_POLICY_STREAM, command, current.by());
+}
+
+const listRequests = () => current.models.approvals.listOpen(current.deps.nowMs());
+
 describe('the merge', () => {
+  it('needs every approval that its changes would need', async () => {
+    await requireApprovals(['all']);
+    const request = () => service.merge({ id }, current.stage.by('root'));
+    await assert.rejects(request(), { code: 'needs-consent' });
+    const [last, ...others] = listRequests().map(({ details }) => details);
+    assert.deepEqual([last!, ...others].map(({ act }) => act).sort(), [
+      'access-external-account',
+      'change-keys',
+      'change-trust',
+      'erase-person',
+      'recover-cluster',
+    ]);
+    for (const { approvalId, act } of others) {
+      const approve = { type: 'Approve', by: 'operator/second', permittedActions: [act] } as const;
+      await perform(current.deps, approvalDecider, approvalStream(approvalId), approve, current.by());
+    }
+    const head = (await current.deps.ledger.head()).position;
+    await assert.rejects(request(), { code: 'needs-consent' });
+    assert.equal((await current.deps.ledger.head()).position, head);
+    await requireApprovals(others.map(({ act }) => act) as ApprovalPolicy);
+  });
+
   it('reports the secrets that it cannot open, and takes them when it is repeated', async () => {
     const keys = join(current.deps.layout.root, FORMER, 'keys');
     renameSync(keys, `${keys}.away`);
-    const failed = await merge();
+    const failed = await service.merge({ id }, current.stage.by('root'));
+    assert.equal(listRequests().length, 1, 'the approvals were used');
+    await requireApprovals([]);
     assert.ok(countOf(failed.pending, 'private-key') > 0 && failed.problems.length > 0);
     assert.deepEqual([countOf(failed.merged, 'private-key'), countOf(failed.merged, 'erasure')], [0, 2]);
     renameSync(`${keys}.away`, keys);
@@ -284,6 +326,21 @@ describe('the merge', () => {
     assert.equal(current.models.ownKeys.findByFingerprint(made.renewed!)?.facts.keyId, renewedHere);
     await revokeOpenPgp(current.deps, made.openPgp!, 'unspecified', current.by());
     assert.equal(current.models.ownKeys.findByFingerprint(made.openPgp!)?.status, 'revoked');
+  });
+
+  it('lets no new mail be encrypted to a merged certificate, and trusts no signature of a merged key', async () => {
+    const { models, nowMs } = current.deps;
+    const validator = { canEncrypt: async () => true, isRevoked: async () => false };
+    const { found } = await findEncryptionCertificate(models, user('revoked-there'), validator, nowMs());
+    assert.equal(found, null);
+    assert.equal(models.certificates.get(made.both!)?.trust, 'distrusted');
+    assert.deepEqual(findOpenPgpSigners(models, { addresses: [user('new')] }).keys, []);
+    assert.equal(findOpenPgpSigners(models, { addresses: [user('renewed')] }).keys.length, 1);
+  });
+
+  it('sends nothing new to a webmail account whose password it reset', () => {
+    const accounts = current.models.webmail.listAccounts(client('reset'));
+    assert.deepEqual([accounts[0]?.password, currentAccount(accounts).status], [2, 'absent']);
   });
 
   it('keeps certificates revocable, also those of a CA that only the old side had', async () => {
@@ -342,6 +399,15 @@ describe('the merge', () => {
     const accounts = current.models.webmail.listAccounts(address);
     assert.deepEqual([accounts[0]?.status, currentAccount(accounts).status], ['open', 'absent']);
   });
+});
+
+it('lists a divergence whose file is damaged, and asks before dismissing it', async () => {
+  const file = join(current.deps.layout.diverged, `${id}.json`);
+  const intact = preserved();
+  writeFileSync(file, intact.slice(0, 100));
+  assert.equal((await service.list())[0]?.contents, null);
+  await assert.rejects(service.dismiss({ id, force: false }, current.by()), /confirm the loss/);
+  writeFileSync(file, intact);
 });
 
 it('deletes the events once an operator has confirmed the loss of a conflicting account', async () => {

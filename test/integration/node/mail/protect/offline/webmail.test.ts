@@ -6,7 +6,11 @@ import { after, before, describe, it } from 'node:test';
 import { DEFAULT_PDF_POLICY, type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { currentAccount } from '#domain/partners/webmail/address-accounts.ts';
 import { messageStatusDecider, messageStatusStream } from '#domain/partners/webmail/message-status.ts';
-import { accountStream, type WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
+import {
+  accountStream,
+  type WebmailAccount,
+  webmailAccountDecider,
+} from '#domain/partners/webmail/webmail-account.ts';
 import { DEFAULT_WEBMAIL_POLICY, webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import { webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
 import { webmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
@@ -32,7 +36,7 @@ import {
   resetAccount,
 } from '#node/partners/webmail-accounts/manage-accounts.ts';
 import { changeAccess, loadMessageStatus } from '#node/partners/webmail-accounts/recall-message.ts';
-import { execute, loadState } from '#node/storage/ledger/execute.ts';
+import { execute, loadState, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
   exportRawPublicKey,
@@ -296,6 +300,20 @@ describe('a webmail account that was opened offline', () => {
     const verdict = handler.run({ mailbox: 'new', password: '1234567890' });
     account = {};
     assert.deepEqual(await verdict, { kind: 'wrong', isAccountUnknown: true });
+  });
+
+  it('gets no message after a merge from diverged events, even if the sender asks for a new password', async () => {
+    const recipient = await begin(false);
+    const account = await open('voter', recipient);
+    const recovered = { type: 'WebmailAccountRecovered', at: Date.now() } as const;
+    const meta = { ...by(), atMs: Date.now() };
+    await pair.voter.ledger.append(
+      [toNewEvent(webmailAccountDecider, accountStream(account), recovered, meta, 0)],
+      'any',
+    );
+    const response = await send('voter', recipient, true);
+    assert.ok(response.kind === 'ready');
+    assert.notEqual(response.record.mailbox, account.name);
   });
 
   it('is opened once for messages that arrive together', async () => {
