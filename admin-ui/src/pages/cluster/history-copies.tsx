@@ -4,7 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { trpc } from '#ui/api/query-client.ts';
-import type { ClusterMember, HistoryRow } from '#ui/api/types.ts';
+import type { ClusterMember, HistoryCopiesRow } from '#ui/api/types.ts';
 import { Surface } from '#ui/components/layout.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { LoadFailure } from '#ui/components/query-result.tsx';
@@ -15,10 +15,10 @@ const REFRESH_MS = 5_000;
 const useHistory = () =>
   useQuery(trpc.cluster.history.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
 
-const describeOwner = ({ name, state }: HistoryRow, t: TFunction): string =>
+const describeOwner = ({ name, state }: HistoryCopiesRow, t: TFunction): string =>
   state === 'former' ? t('cluster.history.former', { name }) : name;
 
-function describeHolders({ state, holders }: HistoryRow, t: TFunction): string {
+function describeHolders({ state, holders }: HistoryCopiesRow, t: TFunction): string {
   if (state === 'outdated') return t('cluster.history.outdated');
   if (holders.length === 0) return t('cluster.history.none');
   return t(holders.length === 1 ? 'cluster.history.onlyOn' : 'cluster.history.on', {

@@ -3,7 +3,7 @@ import type { HistorySurvey, Holding, SurveyedHistory } from './history-survey.t
 import { chooseHolders } from './placement.ts';
 
 /** The traces, decision records, report counts and pending CAs of one gateway. */
-export interface HistoryRow {
+export interface HistoryCopiesRow {
   readonly node: string;
   readonly name: string;
   /** `outdated`: it runs a release that does not replicate history. `former`: it is no longer a member. */
@@ -20,7 +20,7 @@ export interface HistoryStatus {
   /** In addition, nothing is waiting to be copied. Rarely true while mail is flowing. */
   readonly isUpToDate: boolean;
   /** Empty on a standalone gateway. */
-  readonly rows: readonly HistoryRow[];
+  readonly rows: readonly HistoryCopiesRow[];
 }
 
 const NODE_SUFFIX = /-[0-9a-f]{8}$/;
@@ -29,7 +29,7 @@ const NODE_SUFFIX = /-[0-9a-f]{8}$/;
 export const matchesNewest = (holding: Holding, { holdings: [newest] }: SurveyedHistory): boolean =>
   holding.version === newest?.version && holding.isComplete === newest.isComplete;
 
-function toRow(history: SurveyedHistory): HistoryRow {
+function toRow(history: SurveyedHistory): HistoryCopiesRow {
   const { owner, nodes, holdings } = history;
   const node = owner?.node ?? nodes.at(-1)!;
   const state = describeState(owner);
@@ -53,7 +53,7 @@ function toRow(history: SurveyedHistory): HistoryRow {
   };
 }
 
-function describeState(owner: SurveyedHistory['owner']): HistoryRow['state'] {
+function describeState(owner: SurveyedHistory['owner']): HistoryCopiesRow['state'] {
   if (owner === null) return 'former';
   if (owner.isOutdated) return 'outdated';
   return owner.inventory ? 'running' : 'unreachable';
