@@ -35,13 +35,21 @@ type Downtime = z.infer<typeof downtimeSchema>;
 export const readDowntimes = (layout: Layout): Downtime[] | null =>
   readJsonFile(layout.downtimeLog, z.array(downtimeSchema));
 
-/** Whether the process is expected to be down, because it or the gateway has just been started. */
-export const isStarting = (downtimes: readonly Downtime[], name: string, nowMs: number): boolean =>
-  downtimes.some(
-    ({ kind, subject, sinceMs, untilMs }) =>
-      untilMs === null &&
-      (subject === '' || (subject === name && kind === 'process-stop' && nowMs - sinceMs < START_MS_MAX)),
-  );
+/**
+ * Whether the process is expected to be down, because it or the gateway has just been started. `uptimeMs` is the
+ * caller's: with a full disk, the end of the gateway's start is never recorded.
+ */
+export const isStarting = (
+  downtimes: readonly Downtime[],
+  name: string,
+  nowMs: number,
+  uptimeMs = performance.now(),
+): boolean =>
+  downtimes.some(({ kind, subject, sinceMs, untilMs }) => {
+    if (untilMs !== null) return false;
+    if (subject === '') return uptimeMs < START_MS_MAX;
+    return subject === name && kind === 'process-stop' && nowMs - sinceMs < START_MS_MAX;
+  });
 
 export interface DowntimeLog {
   processDown(name: string, isPlanned: boolean, sinceMs?: number): void;

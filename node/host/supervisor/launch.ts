@@ -36,6 +36,8 @@ export interface LaunchRequest {
 }
 
 export interface LaunchedProcess {
+  /** Null if it is not known yet. */
+  getPid(): number | null;
   stop(): void;
   kill(): void;
 }
@@ -60,13 +62,14 @@ export function launchChild(request: LaunchRequest): LaunchedProcess {
     if (pid === undefined) onExit({ code: null, signal: null }); // Spawning failed (no processes or descriptors left), so no `exit` event follows.
   });
   child.on('exit', (code, signal) => onExit({ code, signal }));
-  return { stop: () => child.kill('SIGTERM'), kill: () => child.kill('SIGKILL') };
+  return { getPid: () => pid ?? null, stop: () => child.kill('SIGTERM'), kill: () => child.kill('SIGKILL') };
 }
 
 export function launchUnit(request: LaunchRequest): LaunchedProcess {
   const { name, args, environment, forwards, settings, onStartResult, onFault, onExit } = request;
   const unit = `${serviceUnitName(name)}.service`;
-  const reportEnd = (): void => onExit({ see: `journalctl -u ${unit}` });
+  const reportEnd = (): void => onExit({ code, see: `journalctl -u ${unit}` });
+  let code: number | null = null;
   let pid: number | null = null;
   let isStopped = false;
   let socket: ReturnType<typeof connectToUnit> | undefined;
@@ -99,6 +102,7 @@ export function launchUnit(request: LaunchRequest): LaunchedProcess {
     const report = message as UnitMessage;
     if ('pid' in report) pid ??= Number(report.pid);
     else if ('line' in report) relayServiceLine(String(report.line));
+    else if ('exitCode' in report) code = Number(report.exitCode);
     else onStartResult(report.news);
   }
 
@@ -125,6 +129,7 @@ export function launchUnit(request: LaunchRequest): LaunchedProcess {
     setImmediate(reportEnd);
   }
   return {
+    getPid: () => pid,
     stop() {
       isStopped = true;
       socket?.end();

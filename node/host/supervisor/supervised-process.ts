@@ -12,7 +12,7 @@ import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { isPackaged } from '#node/platform/runtime/unit.ts';
 import { forwardLog } from '#node/platform/syslog/forward-log.ts';
 import type { DowntimeLog } from './downtime-log.ts';
-import { watchForHang } from './hang-watch.ts';
+import { readActivity, watchForHang } from './hang-watch.ts';
 import { type LaunchedProcess, launchChild, launchUnit } from './launch.ts';
 import { heapOptions, processEnvironment } from './process-memory.ts';
 import { buildPermissionArgs, findHeartbeatSocket, type ProcessName } from './process-table.ts';
@@ -60,7 +60,7 @@ export function createSupervisedProcess(
     const heartbeatSocket = findHeartbeatSocket(name, context.layout);
     let isUp = false;
     let stopHangWatch: (() => void) | undefined;
-    const launched = (isPackaged() ? launchUnit : launchChild)({
+    const launched: LaunchedProcess = (isPackaged() ? launchUnit : launchChild)({
       name,
       args: [...heapOptions(name), ...permissionArgs, main, name, ...args],
       environment: processEnvironment(name, context, permissionArgs.length > 0),
@@ -70,7 +70,12 @@ export function createSupervisedProcess(
         if (result === 'ready') {
           isUp = true;
           downtimes?.processReady(name);
-          if (heartbeatSocket !== null) stopHangWatch ??= watchForHang(heartbeatSocket, handleHang);
+          if (heartbeatSocket !== null)
+            stopHangWatch ??= watchForHang(
+              heartbeatSocket,
+              () => readActivity(launched.getPid()),
+              handleHang,
+            );
           ready.resolve();
         } else if (isPackaged()) {
           // `systemctl status sealgate` shows only the supervisor's lines.

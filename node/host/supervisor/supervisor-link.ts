@@ -20,9 +20,12 @@ export interface UnitRequest {
   readonly settings: Settings | null;
 }
 
-/** From a service to the supervisor: its process id, a log line, or the result of its start-up (`news`). */
+/** From a service to the supervisor: its process id, a log line, the result of its start-up (`news`), or its exit status. */
 export type UnitMessage =
-  { readonly pid: number } | { readonly line: string } | { readonly news: StartResult };
+  | { readonly pid: number }
+  | { readonly line: string }
+  | { readonly news: StartResult }
+  | { readonly exitCode: number };
 
 export interface SupervisorLink {
   /** The settings that the supervisor has just read, or null if the process must read the file itself. */
@@ -53,6 +56,10 @@ async function connectAsUnit(): Promise<SupervisorLink> {
     new Promise((resolve) => socket.write(encodeFrame(message), resolve));
   const lost = new Promise((resolve) => socket.once('end', resolve).once('close', resolve));
   void send({ pid: process.pid });
+  // Only systemd sees the exit status, but the supervisor needs it to tell `systemctl restart` from a crash.
+  process.once('exit', (exitCode) => {
+    if (socket.writable) void send({ exitCode });
+  });
   const requested = new Promise<unknown>((resolve) => socket.on('data', createFrameReader(resolve)));
   const request = (await Promise.race([requested, lost])) as UnitRequest | undefined;
   if (request?.forwards) {

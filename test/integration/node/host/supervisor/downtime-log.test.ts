@@ -14,9 +14,10 @@ it('records a crash only if the gateway was running, and knows which processes a
   t.after(() => rmSync(layout.root, { recursive: true }));
   const start = () => openDowntimeLog({ layout, log: pino({ level: 'silent' }) });
   const starting = (atMs = Date.now()) =>
-    ['send', 'web'].filter((name) => isStarting(readDowntimes(layout)!, name, atMs));
+    ['send', 'web'].filter((name) => isStarting(readDowntimes(layout)!, name, atMs, 0));
   const first = start();
   assert.deepEqual(starting(), ['send', 'web']);
+  assert.equal(isStarting(readDowntimes(layout)!, 'send', Date.now(), 120_000), false);
   first.gatewayReady();
   first.processDown('send', true);
   first.processDown('web', false);

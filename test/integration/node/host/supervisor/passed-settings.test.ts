@@ -42,7 +42,7 @@ describe('the settings that the supervisor has just read', () => {
     assert.equal(ends[1]?.code, 2);
   });
 
-  it('are passed to a socket-activated service', async (t) => {
+  it('are passed to a socket-activated service, which reports a clean exit', async (t) => {
     const path = join(folder, 'unit.sock');
     const server = createServer().listen(path);
     await once(server, 'listening');
@@ -63,9 +63,11 @@ describe('the settings that the supervisor has just read', () => {
       return ended;
     });
     socket.write(encodeFrame({ forwards: false, settings } satisfies UnitRequest));
+    const exitCodes: number[] = [];
     const state = await new Promise((resolve) => {
       const take = (message: UnitMessage): void => {
         if ('news' in message) resolve(message.news);
+        if ('exitCode' in message) exitCodes.push(message.exitCode);
       };
       socket.on(
         'data',
@@ -73,5 +75,8 @@ describe('the settings that the supervisor has just read', () => {
       );
     });
     assert.equal(state, 'ready');
+    service.kill('SIGTERM');
+    await once(socket, 'end');
+    assert.deepEqual(exitCodes, [0]);
   });
 });

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { watchForHang } from '#node/host/supervisor/hang-watch.ts';
+import { readActivity, watchForHang } from '#node/host/supervisor/hang-watch.ts';
 import { isAlive, isSilent } from '#node/platform/ipc/heartbeat.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { until } from '#test/support/gateway/until.ts';
@@ -32,14 +32,24 @@ it('counts as alive only while its event loop runs', async (t) => {
   child.kill('SIGSTOP');
   await becomes(false, DEAD_AFTER_MS);
   assert.equal(await isListening({ path }), true);
-  let hangs = 0;
-  const stopWatching = watchForHang(path, () => hangs++, 50);
+  const hangs: string[] = [];
+  let cpuTicks = 0;
+  const activities = {
+    'waiting for a disk': () => ({ state: 'D', cpuTicks: 0 }),
+    busy: () => ({ state: 'S', cpuTicks: cpuTicks++ }),
+    idle: () => readActivity(child.pid!),
+  };
+  const stops = Object.entries(activities).map(([name, read]) =>
+    watchForHang(path, read, () => hangs.push(name), 25),
+  );
   await until(
-    () => hangs > 0,
+    () => hangs.length >= 2,
     30_000,
     () => 'the hang is not noticed',
   );
-  stopWatching();
+  for (const stop of stops) stop();
+  assert.deepEqual(hangs, ['idle', 'busy']);
+  assert.ok(readActivity(process.pid)!.cpuTicks > 0);
   child.kill('SIGCONT');
   await becomes(true, DEAD_AFTER_MS);
   child.kill('SIGKILL');
