@@ -61,6 +61,7 @@ export function createAlertMonitor(deps: MonitorDeps) {
   const state = createAlertState(file.read());
   const senders = createAlertSenders(deps);
   const { health, recordAttempt } = createHealthTracker(deps);
+  const failedOnIncident = new WeakSet<AlertChannel>();
 
   async function attempt(channel: AlertChannel, messages: readonly AlertMessage[]): Promise<string | null> {
     const configProblem = channelProblem(deps, channel);
@@ -70,25 +71,28 @@ export function createAlertMonitor(deps: MonitorDeps) {
     return problem;
   }
 
-  async function notify(channel: AlertChannel, due: readonly AlertNotice[]): Promise<void> {
-    const dueIncidents = incidents.listDue(channel.name);
+  function isRetryDue(channel: AlertChannel): boolean {
     const { failure } = health(channel);
     // Queueing an email puts no load on another server, so it is retried on every poll.
-    const waitMs =
-      failure === null || channel.kind === 'mail'
-        ? 0
-        : Math.min(failure.lastMs - failure.sinceMs, RETRY_MS_MAX);
-    if (due.length + dueIncidents.length === 0) return;
-    if (failure !== null && nowMs() < failure.lastMs + waitMs) return;
-    const notices = due.slice(0, BATCH_SIZE);
-    const batchedIncidents = dueIncidents.slice(0, BATCH_SIZE - notices.length);
-    const messages = [
-      ...notices.map(({ event, record }) => toAlertMessage(event, record, settings)),
-      ...batchedIncidents.map((incident) => toIncidentMessage(incident, settings)),
-    ];
-    if ((await attempt(channel, messages)) !== null) return;
-    markNotified(notices, channel.name, nowMs());
-    await incidents.markSent(batchedIncidents, channel.name);
+    if (failure === null || channel.kind === 'mail') return true;
+    return nowMs() >= failure.lastMs + Math.min(failure.lastMs - failure.sinceMs, RETRY_MS_MAX);
+  }
+
+  /** Incidents are sent separately, so that a receiver that rejects their event still gets every alert at once. */
+  async function notify(channel: AlertChannel, due: readonly AlertNotice[]): Promise<void> {
+    if (due.length > 0) {
+      if (!isRetryDue(channel) && !failedOnIncident.has(channel)) return;
+      failedOnIncident.delete(channel);
+      const notices = due.slice(0, BATCH_SIZE);
+      const messages = notices.map(({ event, record }) => toAlertMessage(event, record, settings));
+      if ((await attempt(channel, messages)) !== null) return;
+      markNotified(notices, channel.name, nowMs());
+    }
+    const dueIncidents = incidents.listDue(channel.name).slice(0, BATCH_SIZE);
+    if (dueIncidents.length === 0 || !isRetryDue(channel)) return;
+    const messages = dueIncidents.map((incident) => toIncidentMessage(incident, settings));
+    if ((await attempt(channel, messages)) === null) await incidents.markSent(dueIncidents, channel.name);
+    else failedOnIncident.add(channel);
   }
 
   return {

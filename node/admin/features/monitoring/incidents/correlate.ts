@@ -11,6 +11,7 @@ import { endTime, isDuring, isPlanned, type Observation, overlaps, TOLERANCE_MS 
 
 const SAME_FAILURE_MS = 30_000; // The last sign of life before a power loss can be this old.
 const EFFECT_DELAY_MS_MAX = 90_000; // Except for a takeover, whose delay is a setting.
+const ADDRESS_DELAY_MS_MAX = 60_000;
 
 export interface Survey {
   /** Those of this gateway and of all others that responded, on this gateway's clock. */
@@ -19,6 +20,8 @@ export interface Survey {
   readonly gateways: readonly string[];
   /** Those that did not respond. */
   readonly silent: readonly string[];
+  /** Whether an incident already names the crash that has this observation ID. */
+  isCrashReported(id: string): boolean;
 }
 
 export interface Finding {
@@ -27,6 +30,8 @@ export interface Finding {
   readonly key: string;
   readonly sinceMs: number;
   readonly endedAtMs: number;
+  /** The IDs of the observations of the crashed gateways that it names. */
+  readonly crashIds: readonly string[];
   /** It goes into the history only, because it was planned or a lasting alert has reported it. */
   readonly isSilent: boolean;
 }
@@ -107,9 +112,10 @@ function toFinding(
 ): Finding {
   return {
     alert: createAlert(facts.withoutMajority ? 'red' : severity, code, facts),
-    key: [code, facts.gateway, facts.names, facts.generation].filter(Boolean).join(' '),
+    key: [code, facts.gateway, facts.names].filter(Boolean).join(' '),
     sinceMs: Math.min(...group.map(({ sinceMs }) => sinceMs)),
     endedAtMs: Math.max(...group.map(({ sinceMs, untilMs }) => untilMs ?? sinceMs)),
+    crashIds: group.filter(({ kind }) => kind === 'crash').map(({ id }) => id),
     isSilent,
   };
 }
@@ -125,15 +131,23 @@ function decideOnce(
   return isFirst ? { group, finding: report() } : null;
 }
 
+/** Every crash is named by exactly one incident, even if it overlaps another that has been reported without it. */
 function decideCrash(own: Observation, survey: Survey): Decision | null {
-  const { observations, gateways, silent } = survey;
+  const { observations, gateways, silent, isCrashReported } = survey;
+  if (isCrashReported(own.id)) return { group: [own], finding: null };
   const isSimultaneous = (other: Observation): boolean =>
     other.kind === 'crash' &&
+    !other.isDecided &&
+    !isCrashReported(other.id) &&
     other.gateway !== own.gateway &&
     Math.abs(other.sinceMs - own.sinceMs) < SAME_FAILURE_MS &&
     other.sinceMs < endTime(own) &&
     own.sinceMs < endTime(other);
-  const group = [own, ...observations.filter(isSimultaneous)];
+  const simultaneous = observations.filter(isSimultaneous);
+  // A second crash of the same gateway is another failure.
+  const isFirstOfGateway = (crash: Observation): boolean =>
+    crash === simultaneous.find(({ gateway }) => gateway === crash.gateway);
+  const group = [own, ...simultaneous.filter(isFirstOfGateway)];
   const lastMs = Math.max(...group.map(({ sinceMs }) => sinceMs));
   const wasDown = (name: string): boolean =>
     observations.some(
@@ -230,7 +244,13 @@ function decideLostContact(own: Observation, survey: Survey): Decision | null {
 function decideEffect(own: Observation, survey: Survey): Decision {
   const causes = survey.observations.filter((item) => isEffect(own, item));
   if (causes.some((item) => isFailure(item, survey))) return { group: [own], finding: null };
-  const isSilent = causes.some(isPlanned);
+  // keepalived claims the address only some time after the gateway is ready.
+  const followsStart = (item: Observation): boolean =>
+    own.kind === 'address' &&
+    item.gateway === own.gateway &&
+    own.sinceMs >= endTime(item) &&
+    own.sinceMs - endTime(item) < ADDRESS_DELAY_MS_MAX;
+  const isSilent = [...causes, ...survey.observations.filter(followsStart)].some(isPlanned);
   const finding =
     own.kind === 'takeover'
       ? toFinding([own], ['amber', 'takeover', { names: own.gateway, count: own.messages }], isSilent)
@@ -240,8 +260,11 @@ function decideEffect(own: Observation, survey: Survey): Decision {
 
 function decideRecovery(own: Observation, { observations }: Survey): Decision | null {
   const group = observations.filter(({ kind, subject }) => kind === 'recovery' && subject === own.subject);
-  const facts = { generation: Number(own.subject) };
-  return decideOnce(own, group, () => toFinding([own], ['red', 'cluster-recovered', facts], false));
+  const facts = { generation: Number.parseInt(own.subject, 10) };
+  return decideOnce(own, group, () => ({
+    ...toFinding([own], ['red', 'cluster-recovered', facts], false),
+    key: `cluster-recovered ${own.subject}`,
+  }));
 }
 
 /** Whether everything that may belong to the same incident is known, or a lasting alert has taken its place. */

@@ -10,10 +10,11 @@ import { type AlertCode, createAlert, storedAlertSchema } from '#node/admin/serv
 import type { Finding } from './correlate.ts';
 
 const RETENTION_MS = 90 * DAY_MS; // As for alerts.
-const INCIDENTS_MAX = 200;
+const INCIDENTS_MAX = 200; // Their IDs must fit into one request to another gateway.
+const CRASH_IDS_MAX = 10; // Per incident. The gateways have long decided on earlier ones.
 
 /** How many incidents with one key are sent at once within a day. Later ones are combined, and sent once an hour. */
-const BURST_MAX = 5;
+const BURST_MAX = 20;
 const PROCESS_BURST_MAX = 3;
 
 export const incidentSchema = z.object({
@@ -22,6 +23,8 @@ export const incidentSchema = z.object({
   alarm: storedAlertSchema,
   sinceMs: z.number(),
   endedAtMs: z.number(),
+  /** The observations that no other gateway needs to report. */
+  crashIds: z.array(z.string()).default([]),
   /** The name of the gateway that notifies the channels. */
   sender: z.string(),
   /** When it may be sent; until then, repetitions are added to it. Null if it is for the history only. */
@@ -35,7 +38,7 @@ export type Incident = z.infer<typeof incidentSchema>;
 
 export function addIncident(
   incidents: Incident[],
-  { alert, key, sinceMs, endedAtMs, isSilent }: Finding,
+  { alert, key, sinceMs, endedAtMs, crashIds, isSilent }: Finding,
   { sender, channels, nowMs }: { sender: string; channels: readonly AlertChannel[]; nowMs: number },
 ): void {
   const earlier = incidents.filter((item) => item.key === key);
@@ -50,6 +53,7 @@ export function addIncident(
     const severity = held.alarm.severity === 'red' ? 'red' : alert.severity;
     held.alarm = createAlert(severity, alert.code as AlertCode, { ...alert.facts, repeats });
     held.endedAtMs = endedAtMs;
+    held.crashIds = [...held.crashIds, ...crashIds].slice(-CRASH_IDS_MAX);
     held.pending = [...new Set([...held.pending, ...pending])];
     held.revision += 1;
     return;
@@ -63,6 +67,7 @@ export function addIncident(
     alarm: alert,
     sinceMs,
     endedAtMs,
+    crashIds: [...crashIds],
     sender,
     dueAtMs: isSilent ? null : Math.max(dueAtMs, nowMs),
     pending,
@@ -83,7 +88,7 @@ export function retainIncidents(incidents: readonly Incident[], nowMs: number): 
   return incidents
     .filter(({ endedAtMs }) => endedAtMs > nowMs - RETENTION_MS)
     .sort((a, b) => a.endedAtMs - b.endedAtMs || a.id.localeCompare(b.id))
-    .filter(({ pending }, index, { length }) => pending.length > 0 || index >= length - INCIDENTS_MAX);
+    .slice(-INCIDENTS_MAX);
 }
 
 export function dropPending(incident: Incident, isDone: (channel: string) => boolean): void {

@@ -114,6 +114,7 @@ export function createIncidentTracker(deps: TrackerDeps) {
       observations: [...state.observations, ...responses.flatMap(({ response }) => response ?? [])],
       gateways: [self, ...responses.map(({ name }) => name)],
       silent: responses.flatMap(({ name, response }) => (response === null ? [name] : [])),
+      isCrashReported: (id) => state.incidents.some(({ crashIds }) => crashIds.includes(id)),
     };
   }
 

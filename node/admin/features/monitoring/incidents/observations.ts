@@ -27,7 +27,7 @@ export const observationSchema = z.object({
     /** The cluster's members, roles or keys have changed. */
     'reconfiguration',
   ]),
-  /** The name of a process or another member, or the generation that a recovery began. */
+  /** The name of a process or another member, or the generation that a recovery began and the cluster's ID. */
   subject: z.string(),
   sinceMs: z.number(),
   /** Null while it lasts. */

@@ -122,7 +122,7 @@ export function createObserver(gateway: string, state: ObserverState) {
     const { id, generation, holdsAddress, wasReconfigured } = sample;
     const now = { sinceMs: nowMs, untilMs: nowMs };
     if (state.cluster?.id === id && generation > state.cluster.generation)
-      add({ kind: 'recovery', subject: String(generation), ...now });
+      add({ kind: 'recovery', subject: `${generation} ${id}`, ...now });
     if (state.cluster?.id !== id || generation > state.cluster.generation) state.cluster = { id, generation };
     if (holdsAddress && !state.holdsAddress) add({ kind: 'address', ...now });
     state.holdsAddress = holdsAddress;

@@ -44,6 +44,8 @@ const hook = createServer(async (request, response) => {
   const isSigned =
     signature === `v1,${createHmac('sha256', SECRET).update(`${id}.${time}.${body}`).digest('base64')}`;
   const { alarms } = JSON.parse(body) as { alarms: AlertMessage[] };
+  // As a receiver that knows only the events of alerts.
+  if (alarms.some(({ event }) => event === 'incident')) return void response.writeHead(400).end();
   if (status === 200)
     got.push(isSigned ? alarms.map(({ event, code }) => `${event} ${code}`).join(', ') : 'unsigned');
   response.writeHead(status).end();
@@ -119,6 +121,14 @@ it('sends urgent alerts at once and together, and does not repeat them after a r
     [await poll(again, 30), await poll(again, 1, ...urgent), await poll(again, 5, ...urgent)],
     [[], [], []],
   );
+});
+
+it('sends alerts at once to a receiver that rejects incidents, and shows that it does', async () => {
+  const incident = { id: 'one', alarm: shared, sinceMs: 0, endedAtMs: 1 };
+  const watch = watchOf(undefined, { incidents: { ...NO_INCIDENTS, listDue: () => [incident as never] } });
+  assert.deepEqual([await poll(watch, 0), await poll(watch, 10)], [[], []]);
+  assert.deepEqual(await poll(watch, 1, { ...stuck, isUrgent: true }), ['raised queue-stuck']);
+  assert.match((await portOf(watch).channels())[0]!.failure!.problem, /400/);
 });
 
 it('resolves nothing while its source is unavailable', async () => {

@@ -23,6 +23,7 @@ async function simulate(t: TestContext, names = ['a', 'b']) {
     members: names,
     isCut: false,
     isChannelUp: true,
+    clusterId: 'one',
     generation: 1,
     holder: 'a',
   };
@@ -58,7 +59,7 @@ async function simulate(t: TestContext, names = ['a', 'b']) {
         takeSample: async (): Promise<Sample> => ({
           downtimes,
           cluster: {
-            id: 'cluster',
+            id: world.clusterId,
             generation: world.generation,
             hasMajority: names.length > 2 || name === world.members[0] || reaches(world.members[0]!),
             members: others().map((node) => ({
@@ -232,5 +233,68 @@ it('sends what a lost gateway could not send, and the recovery', async (t) => {
   b.alert('pair-apart', { names: 'a' });
   Object.assign(world, { members: ['b'], generation: 2, isChannelUp: true });
   await pass(300);
-  assert.deepEqual(sent, ['amber process-crashed a web', 'red cluster-recovered 2']);
+  assert.deepEqual(sent, ['amber process-crashed a web', 'red cluster-recovered 2 one']);
+});
+
+it('reports seven power losses in ten minutes seven times', async (t) => {
+  const { sent, pass, b } = await simulate(t);
+  for (let loss = 0; loss < 7; loss++) {
+    b.down('crash');
+    await pass(40);
+    b.up();
+    await pass(44);
+  }
+  assert.deepEqual(sent, Array(7).fill('amber gateway-crashed b'));
+});
+
+it('reports each crash of a gateway that fails twice while the other is down', async (t) => {
+  for (const [twice, once] of [
+    ['a', 'b'],
+    ['b', 'a'],
+  ] as const) {
+    const cluster = await simulate(t);
+    cluster[once].down('crash');
+    for (let loss = 0; loss < 2; loss++) {
+      cluster[twice].down('crash');
+      await cluster.pass(10);
+      cluster[twice].up();
+      await cluster.pass(10);
+    }
+    cluster[once].up();
+    await cluster.pass(300);
+    assert.deepEqual(cluster.sent.sort(), ['red cluster-outage a, b', `red cluster-outage ${twice}`].sort());
+  }
+});
+
+it('names every gateway when they fail one after another', async (t) => {
+  const { sent, pass, a, b, c } = await simulate(t, ['a', 'b', 'c']);
+  for (const gateway of [a, b, c]) {
+    gateway.down('crash');
+    await pass(24);
+  }
+  for (const gateway of [a, b, c]) gateway.up();
+  await pass(300);
+  assert.deepEqual(sent, ['amber gateway-crashed a, b', 'red cluster-outage c']);
+});
+
+it('sends nothing when the address arrives some time after a planned start', async (t) => {
+  const { world, sent, pass, b } = await simulate(t);
+  b.down('stop');
+  await pass(20);
+  b.up();
+  await pass(30);
+  world.holder = 'b';
+  await pass(300);
+  assert.deepEqual(sent, []);
+});
+
+it('reports the recovery of a new cluster that has reached the same generation', async (t) => {
+  const { world, sent, pass } = await simulate(t);
+  for (const clusterId of ['one', 'two']) {
+    for (const generation of [1, 2]) {
+      Object.assign(world, { clusterId, generation });
+      await pass(30);
+    }
+  }
+  assert.deepEqual(sent, ['red cluster-recovered 2 one', 'red cluster-recovered 2 two']);
 });
