@@ -22,7 +22,7 @@ export const routeResultsSchema = z.array(
   z.object({
     /** Its name or domain, and its server. */
     route: z.string(),
-    /** `untested`: its server depends on the recipient. */
+    /** `untested`: it delivers by the recipient's MX records. */
     outcome: z.enum(['passed', 'failed', 'untested']),
     /** Empty unless it failed. */
     cause: z.string(),
