@@ -85,6 +85,7 @@ export function loseEveryGateway(sites: readonly string[]): void {
           status.members.length === members.length,
       );
       await serversInSync(gateway, servers);
+      await eventually(async () => assert.ok((await gateway.admin.query('cluster.history')).isUpToDate));
     }
   }
 
