@@ -1,6 +1,7 @@
 /**
- * Removes erased addresses from this gateway's files, including its copies of history. Every gateway does this for itself, from the digests in the
- * event log, so one that was down catches up. `web/erased.json` records the progress; without it, every erasure is applied again.
+ * Removes erased addresses from this gateway's files, including its copies of history. Every gateway does this for
+ * itself, from the digests in the event log, so one that was down catches up. `web/erased.json` records the progress;
+ * without it, every erasure is applied again.
  */
 
 import { hash } from 'node:crypto';
@@ -18,13 +19,15 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { listRecordFiles } from '#node/storage/decisions/record-file.ts';
-import { listDecisionFolders } from '#node/storage/history/copy-layout.ts';
+import { listCopyLayouts, listDecisionFolders } from '#node/storage/history/copy-layout.ts';
 import { scrubQueueJournal } from '#node/storage/queue/scrub-journal.ts';
 import { scrubJournals } from '#node/storage/trace/scrub-journals.ts';
 
 const progressSchema = z.object({
   /** The pseudonyms of the erasures that have been applied. */
   done: z.array(z.string()),
+  /** Release 0.3.0 drops this, and does not erase from copies of decision records. */
+  includesCopies: z.boolean().default(false),
   /** How far each trace journal has been searched. */
   offsets: z.record(z.string(), z.number()),
 });
@@ -57,8 +60,11 @@ export function createLocalErasure({
   removalLock,
 }: LocalErasureDeps): LocalErasure {
   const path = layout.erasureProgress;
-  let progress = readJsonFile(path, progressSchema) ?? { done: [], offsets: {} };
+  const saved = readJsonFile(path, progressSchema);
+  const wasDowngraded = saved?.includesCopies === false && listCopyLayouts(layout).length > 0;
+  let progress = saved && !wasDowngraded ? saved : { done: [], offsets: {} };
   let savedAtMs = performance.now();
+  let isMarked = saved?.includesCopies === true;
   let isIndexStale = false;
   let applied: string | null = null;
 
@@ -103,9 +109,10 @@ export function createLocalErasure({
       deleteImportsWithErasedData(join(layout.web, 'imports'), scrub);
     }
     progress = { done: [...progress.done, ...unapplied.map((erased) => erased.pseudonym)], offsets };
-    if (unapplied.length === 0 && performance.now() - savedAtMs < SAVE_EVERY_MS) return;
-    writeDurable(path, JSON.stringify(progress));
+    if (unapplied.length === 0 && isMarked && performance.now() - savedAtMs < SAVE_EVERY_MS) return;
+    writeDurable(path, JSON.stringify({ ...progress, includesCopies: true }));
     savedAtMs = performance.now();
+    isMarked = true;
   }
 
   return { erase: (pseudonym) => removalLock.run(() => applyErasures(pseudonym)), applied: () => applied };
