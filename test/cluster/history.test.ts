@@ -60,8 +60,9 @@ async function readHistory(on: Gateway) {
     const { recipients, missing } = await on.admin.mutate<Replay>('decisions.replay', { spoolId });
     replays.push({ missing, recipients: recipients.map(({ gateway: _, ...replayed }) => replayed) });
   }
+  const { gaps: _, ...report } = await on.admin.query<MonthlyReport>('reports.monthly', {});
   return {
-    report: await on.admin.query<MonthlyReport>('reports.monthly', {}),
+    report,
     traces: rows.map(({ spoolId, state }) => `${spoolId} ${state}`),
     replays,
     comparison: await on.admin.mutate<DraftComparison>('decisions.compare', {}),
@@ -69,6 +70,11 @@ async function readHistory(on: Gateway) {
     pendingCas: await listPendingCas(on),
   };
 }
+
+const listGaps = async (on: Gateway): Promise<string[]> =>
+  (await on.admin.query<MonthlyReport>('reports.monthly', {})).gaps.map(
+    ({ kind, gateway }) => `${kind} ${gateway}`,
+  );
 
 const awaitCopies = (on: Gateway) =>
   eventually(async () => (await on.admin.query<HistoryStatus>('cluster.history')).isUpToDate);
@@ -144,6 +150,7 @@ describe('the history of a pair', () => {
     await second.stop();
     await cluster.alone(third);
     assert.deepEqual(await readHistory(third), expected);
+    assert.deepEqual(await listGaps(third), ['removed gw-1'], 'only the lost gateway may have had more');
     assertFilesClassified(third.layout);
   });
 

@@ -314,13 +314,17 @@ async function ownListeners() {
   };
 }
 
+const LOSS_WITHIN_MS = 60 * 60_000;
+
 /** What an auditor sees of the past on this gateway. */
 async function readHistory({ admin }: Gateway) {
   const { months } = await admin.query('reports.monthly', {});
   const reports = [];
   for (const month of months) {
     const { outgoing, incoming, rows, gaps } = await admin.query('reports.monthly', { month });
-    reports.push({ month, outgoing, incoming, rows, gaps });
+    // A lost gateway may have gone on working between its last copied change and its removal.
+    const isAfterLoss = ({ kind, fromMs }) => kind === 'removed' && fromMs > Date.now() - LOSS_WITHIN_MS;
+    reports.push({ month, outgoing, incoming, rows, gaps: gaps.filter((gap) => !isAfterLoss(gap)) });
   }
   const messages = [];
   let before = null;

@@ -8,11 +8,13 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { generateAgeKey } from '#node/admin/backup/format/age-file.ts';
+import type { HistoryStatus } from '#node/admin/features/system/history/history-status.ts';
 import { stopEtcdMembers } from '#test/support/cluster/process-watchdog.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { untilTwoCopies } from '#test/support/cluster/two-copies.ts';
 import { acceptMessage, quarantineByRule } from '#test/support/cluster/waiting-messages.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 
 let cluster: ScratchCluster;
 let first: Gateway;
@@ -61,6 +63,11 @@ describe('the backup of a gateway', () => {
     await cluster.appears(second, 'after-the-backup.example');
     await addDomain(second, 'from-the-restored.example');
     await cluster.appears(first, 'from-the-restored.example');
+    const hasBothHistories = async (): Promise<boolean> => {
+      const { isRedundant, rows } = await first.admin.query<HistoryStatus>('cluster.history');
+      return isRedundant && rows.some(({ name, state }) => name === 'gw-2' && state === 'former');
+    };
+    await until(hasBothHistories, 60_000, () => cluster.output());
   });
 
   it('loses no newer message when the gateway with its copy was also down', async () => {

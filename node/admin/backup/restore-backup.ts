@@ -10,12 +10,14 @@ import { basename, join } from 'node:path';
 import type { RestoreTestResult } from '#domain/admin/backup/backup-run.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import { type Manifest, signerFingerprint } from '#node/admin/backup/format/manifest.ts';
+import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { markRestored } from '#node/cluster/shadow/owner/restored-spool.ts';
 import { isLocked, takeLock } from '#node/host/supervisor/process-lock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
+import { beginHistoryAfterRestore } from '#node/storage/history/own-history.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
 import { mailFolders, shadowFolders } from './data-files.ts';
 import { type RestoredSettings, restoreSettings } from './restore-settings.ts';
@@ -71,7 +73,11 @@ export async function restoreBackup(
     const verified = await unpackAndVerify(request, unpackedBackup, true);
     const staged = unpackedLayout(unpackedBackup);
     if (!withMail) removeMailFolders(staged);
-    if (verified.isMember) await markRestored(staged);
+    const member = readClusterFile(staged);
+    if (member) {
+      await markRestored(staged);
+      beginHistoryAfterRestore(staged, member.node, verified.manifest.madeAtMs);
+    }
     const record: RestoreRecord = { name: verified.manifest.name, atMs: Date.now(), withMail };
     writeDurable(staged.restoreMarker, JSON.stringify(record));
     for (const entry of readdirSync(staged.root, { recursive: true, withFileTypes: true }))

@@ -117,7 +117,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const gateways = shutdown.add(createOtherGateways(cluster, peerProxy));
   const history = openHistory({ ...deps, gateways, peerProxy });
   const traces = shutdown.add(
-    await openLocalTraces(layout, log, createLocalRecords(reader, models), isInternal, history.currentNode),
+    await openLocalTraces(layout, log, createLocalRecords(reader, models), isInternal, history.findOwner),
   );
   const reportCounters = shutdown.add(
     await openReportTally(layout, log, { isInternal, timeZone, isDemo: settings.tryOut }),

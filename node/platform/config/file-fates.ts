@@ -140,7 +140,9 @@ const LAYOUT_FATES: Readonly<Record<LayoutPath, FileFate>> = {
   decisions: HISTORY,
   decisionsPublicKey: PUBLISHED,
   reportCounts: HISTORY,
-  flowCounts: machine("This gateway's metrics and its share of the mail flow chart"),
+  flowCounts: replicated(
+    'The hours of the mail flow chart. The totals for the metrics start again on a new gateway',
+  ),
   conversations: replicated('Every gateway has all marks'),
 
   web: MIXED,

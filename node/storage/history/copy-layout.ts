@@ -1,7 +1,8 @@
 /**
  * Where a gateway keeps its copies of other gateways' history (docs/development/adr/0041-history-replication.md).
  *
- * A history is named after its origin: the node id under which its data folder first became a cluster member.
+ * A history is named after its origin: the node id under which its data folder first became a cluster member, or
+ * the restore with which it began (own-history.ts).
  */
 import { readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';

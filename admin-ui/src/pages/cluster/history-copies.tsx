@@ -59,6 +59,9 @@ export function HistoryLossNotice({ member, isDrained }: { member: ClusterMember
   const { node, name } = member;
   if (data.rows.some((row) => row.node === node && row.state === 'outdated'))
     return <Notice tone="warn">{t('cluster.history.upgradeFirst', { name })}</Notice>;
+  const others = data.rows.filter((row) => row.node !== node && row.state !== 'former');
+  if (others.length > 0 && others.every(({ state }) => state === 'outdated'))
+    return <Notice tone="warn">{t('cluster.history.upgradeOthers', { name })}</Notice>;
   const lost = data.rows.filter(
     (row) =>
       (row.node === node || row.holders.includes(name)) && row.holders.every((holder) => holder === name),

@@ -37,9 +37,16 @@ interface Removal {
   readonly isDrained: boolean;
 }
 
+/** Whether all other gateways run a release that cannot hold a copy. */
+function hasOnlyOutdatedPeers(rows: readonly Row[], node: string): boolean {
+  const others = rows.filter((row) => row.node !== node && row.state !== 'former');
+  return others.length > 0 && others.every(({ state }) => state === 'outdated');
+}
+
 /** What happens to the history when this gateway is removed. */
 export function historySteps({ rows }: History, { node, name, isDrained }: Removal): Lines {
   const { state, holders = [], copiedUntilMs = null } = rows.find((row) => row.node === node) ?? {};
+  if (hasOnlyOutdatedPeers(rows, node)) return [];
   const others = holders.filter((holder) => holder !== name);
   if (isDrained && state !== 'outdated') return `${name} hands its ${HISTORY} over to the others`;
   return (
@@ -55,6 +62,10 @@ export function historyLossWarnings({ rows }: History, { node, name, isDrained }
   if (isOutdated)
     return [
       `!  ${name} runs an earlier release: upgrade it first, or its decision records, report counts and pending CAs are lost`,
+    ];
+  if (hasOnlyOutdatedPeers(rows, node))
+    return [
+      `!  the other gateways run an earlier release: upgrade one first, or the ${HISTORY} on ${name} is lost`,
     ];
   if (isDrained) return [];
   return rows

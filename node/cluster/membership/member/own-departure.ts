@@ -19,7 +19,7 @@ import type { HandoverState } from './history-handover.ts';
 
 const STALL_TIMEOUT_MS = 60_000; // Longer than a first delivery attempt to a responsive server, and longer than recreating a copy.
 const HISTORY_STALL =
-  'no other gateway has copied its history for a minute; one must be running this release and have enough disk space';
+  'no other gateway has copied its history for a minute; one must be running and have enough disk space';
 
 export interface OwnDeparturePorts {
   /** This gateway's node id. */

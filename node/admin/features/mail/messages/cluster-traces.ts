@@ -72,7 +72,7 @@ export interface MessageTraceResult {
 export interface MailFlow {
   readonly stepMs: number;
   readonly rows: readonly FlowRow[];
-  /** The gateways whose messages are missing from the counts. */
+  /** The gateways whose messages may be missing from the counts. */
   readonly silent: readonly string[];
 }
 
@@ -306,8 +306,10 @@ function selectSources(responses: readonly GatewayResponse[]): SelectedSources {
     for (const response of responseSources ?? []) {
       // `of` names the gateway whose replica this is. It is null for the responder's own trace.
       const ownerNode = response.of ?? node;
-      if (response.of !== null && responding.has(ownerNode)) continue;
-      if (response.of !== null) replicated.add(ownerNode);
+      if (response.of !== null && !response.isBeforeRestore) {
+        if (responding.has(ownerNode)) continue;
+        replicated.add(ownerNode);
+      }
       // A removed gateway no longer has a name.
       const origin = {
         name: response.of === null ? name : (names.get(ownerNode) ?? ownerNode),
@@ -336,7 +338,7 @@ function combineSources(
     const message = response.mails.find((item) => item.spoolId === spoolId);
     if (!message) continue;
     partsByGateway.push(message.parts);
-    origins.set(origin.name, origin);
+    if (!origin.isCopy || !origins.has(origin.name)) origins.set(origin.name, origin);
   }
   const gateways = isStandalone ? [] : [...origins.values()];
   return { parts: partsByGateway.reduce(mergeParts, NO_PARTS), gateways, partsByGateway };

@@ -5,6 +5,7 @@ import type { FlowCounts } from './flow-counts.ts';
 import { PROTECTION_KINDS, type ProtectionKind } from './trace-terms.ts';
 
 const STEPS_MAX = 31;
+export const RETENTION_HOURS = 32 * 24; // Covers the longest chart in any time zone.
 
 export const FLOW_RANGES = ['24h', '7d', '30d'] as const;
 export type FlowRange = (typeof FLOW_RANGES)[number];
@@ -29,6 +30,9 @@ export type FlowQuery = z.infer<typeof flowQuerySchema>;
 const stepSchema = z.object({ counts: z.record(z.string(), z.number()), queueAgeMs: z.number().nullable() });
 export type FlowStep = z.infer<typeof stepSchema>;
 export const flowStepsSchema = z.array(stepSchema).max(STEPS_MAX);
+
+/** By hours since the Unix epoch. */
+export type FlowHours = Readonly<Record<string, FlowStep>>;
 
 export interface FlowRow {
   readonly fromMs: number;
@@ -65,6 +69,12 @@ export function mergeStep(parts: readonly (FlowStep | undefined)[]): FlowStep {
     if (part && part.queueAgeMs !== null) queueAgeMs = Math.max(queueAgeMs ?? 0, part.queueAgeMs);
   }
   return { counts, queueAgeMs };
+}
+
+export function buildSteps(hours: FlowHours, { firstHour, stepHours, steps }: FlowQuery): FlowStep[] {
+  return Array.from({ length: steps }, (_, step) =>
+    mergeStep(Array.from({ length: stepHours }, (__, hour) => hours[firstHour + step * stepHours + hour])),
+  );
 }
 
 export function toFlowRows(query: FlowQuery, gateways: readonly (readonly FlowStep[])[]): FlowRow[] {

@@ -23,11 +23,10 @@ import {
   type FlowCounts,
   type IsInternalAddress,
 } from './flow-counts.ts';
-import { type FlowQuery, type FlowStep, mergeStep } from './flow-steps.ts';
+import { buildSteps, type FlowHours, type FlowQuery, RETENTION_HOURS } from './flow-steps.ts';
 
 const POLL_INTERVAL_MS = 2_000; // Also the maximum delay before a message appears in the log.
 const SAVE_INTERVAL_MS = 60_000; // After a crash, up to a minute of lines is read again.
-const RETENTION_HOURS = 32 * 24; // Covers the longest chart in any time zone.
 
 /** Histogram buckets, from immediate delivery to a day's delay. */
 export const TRANSIT_BOUNDS_SECONDS = [0.1, 0.25, 0.5, 1, 2.5, 5, 15, 60, 300, 1800, 3600, 21_600, 86_400];
@@ -98,7 +97,8 @@ export function openFlowTally(layout: Layout, log: Log, isInternalAddress: IsInt
   const stop = poll(POLL_INTERVAL_MS, follow, logFailure);
   return {
     totals: (): Promise<FlowTotals> => catchUp().then(() => tally),
-    steps: (query: FlowQuery) => catchUp().then(() => buildSteps(tally, query)),
+    steps: (query: FlowQuery) => catchUp().then(() => buildSteps(tally.hours, query)),
+    hours: (): Promise<FlowHours> => catchUp().then(() => tally.hours),
     /** Records the current age of the oldest queued message, which the journals do not contain. */
     recordQueueAge(atMs: number, ageMs: number): void {
       const hour = hourBucket(tally, atMs);
@@ -143,10 +143,4 @@ function addLine(tally: Tally, { atMs, keys, totalKeys = [], transitMs }: Counte
   transit.count += 1;
   transit.sumMs += transitMs;
   for (const bound of TRANSIT_BOUNDS_SECONDS) if (transitMs <= bound * 1000) increment(transit.within, bound);
-}
-
-function buildSteps({ hours }: Tally, { firstHour, stepHours, steps }: FlowQuery): FlowStep[] {
-  return Array.from({ length: steps }, (_, step) =>
-    mergeStep(Array.from({ length: stepHours }, (__, hour) => hours[firstHour + step * stepHours + hour])),
-  );
 }

@@ -13,9 +13,11 @@ import { readSeenCas } from '#node/pki/validation/untrusted-authorities.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { copyLayout, ORIGIN_PATTERN } from '#node/storage/history/copy-layout.ts';
-import { NO_ROWS, type RowStore } from '#node/storage/trace/change-log.ts';
+import { NO_ROWS, type Row, type RowStore } from '#node/storage/trace/change-log.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
+import { toFlowRowPage } from './flow-copy.ts';
 import type { IsInternalAddress } from './flow-counts.ts';
+import { buildSteps } from './flow-steps.ts';
 import { type MailFlowCounters, openFlowTally } from './flow-tally.ts';
 import { openTraceIndex, type TraceFolders, type TraceIndex } from './trace-index.ts';
 import type { TraceQuery, TraceResponse, TraceResponseSource } from './trace-query.ts';
@@ -23,6 +25,8 @@ import type { TraceQuery, TraceResponse, TraceResponseSource } from './trace-que
 export interface LocalTraces extends RowStore {
   /** Counts only this gateway's own messages. */
   readonly flow: MailFlowCounters;
+  /** Their hours, for the copies. A replica stores them in its index, and hands them on with the traces. */
+  readonly flowRows: RowStore;
   handleQuery(query: TraceQuery): Promise<TraceResponse>;
   /** Removes erased addresses from the indexes, once the journals have been scrubbed. */
   scrub(scrubber: RecordScrubber): Promise<void>;
@@ -36,7 +40,10 @@ export async function openLocalTraces(
   log: Log,
   records: LocalRecords,
   isInternalAddress: IsInternalAddress,
-  currentNode: (origin: string) => string = (origin) => origin,
+  findOwner: (origin: string) => { node: string; isRestored: boolean } = (node) => ({
+    node,
+    isRestored: false,
+  }),
 ): Promise<LocalTraces> {
   const flow = openFlowTally(layout, log, isInternalAddress);
   const folders = { journals: layout.trace, index: layout.traceIndex };
@@ -80,17 +87,33 @@ export async function openLocalTraces(
     });
   }
 
+  async function writeRows(origin: string, rows: readonly Row[]): Promise<void> {
+    if (!isClosed && !replicaIndexes.has(origin))
+      replicaIndexes.set(origin, openTraceIndex(replicaFolders(origin), log, isInternalAddress));
+    await (await findIndex(origin))!.writeRows(rows);
+  }
+
   return {
     flow,
+    flowRows: {
+      readRows: async (origin, cursor) =>
+        origin === null ? toFlowRowPage(await flow.hours(), cursor) : NO_ROWS,
+      writeRows,
+    },
     async handleQuery(query) {
-      if (query.ask === 'flow') return localResponse({ flow: await flow.steps(query) });
       if (query.ask === 'find' || query.ask === 'parts') {
-        const replicas = (await syncReplicaIndexes()).map(([owner, index]) =>
-          queryIndex(currentNode(owner), index, query),
-        );
+        const replicas = (await syncReplicaIndexes()).map(async ([origin, index]) => {
+          const { node, isRestored } = findOwner(origin);
+          return { ...(await queryIndex(node, index, query)), ...(isRestored && { isBeforeRestore: true }) };
+        });
         return { sources: await Promise.all([queryIndex(null, ownIndex, query), ...replicas]) };
       }
       const { origin = null } = query;
+      if (query.ask === 'flow') {
+        if (origin === null) return localResponse({ flow: await flow.steps(query) });
+        const hours = await (await findIndex(origin))?.flowHours(query.sinceMs ?? 0);
+        return localResponse({ flow: buildSteps(hours ?? {}, query) });
+      }
       const files = origin === null ? layout : copyLayout(layout, origin);
       if (query.ask === 'authorities') return localResponse({ authorities: readSeenCas(files) });
       if (query.ask === 'inactive')
@@ -100,11 +123,7 @@ export async function openLocalTraces(
       return localResponse((await (await findIndex(origin))?.ruleHits(query.sinceMs)) ?? { hits: [] });
     },
     readRows: async (origin, cursor) => (await findIndex(origin))?.readRows(cursor) ?? NO_ROWS,
-    async writeRows(origin, rows) {
-      if (!isClosed && !replicaIndexes.has(origin))
-        replicaIndexes.set(origin, openTraceIndex(replicaFolders(origin), log, isInternalAddress));
-      await (await findIndex(origin))!.writeRows(rows);
-    },
+    writeRows,
     async scrub(scrubber) {
       await ownIndex.scrub(scrubber);
       for (const [, index] of await syncReplicaIndexes()) await index.scrub(scrubber);

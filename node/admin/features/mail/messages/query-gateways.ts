@@ -1,7 +1,11 @@
 /** Trace queries between gateways: sending one to all of them, and serving those of the others. */
 
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
-import { type ListHistoryCopies, readMissingHistories } from '#node/admin/server/api/history-copies.ts';
+import {
+  type HistoryCopy,
+  type ListHistoryCopies,
+  readMissingHistories,
+} from '#node/admin/server/api/history-copies.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import type { WebPort } from '#node/cluster/peer/web-routes.ts';
@@ -10,7 +14,7 @@ import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { GatewayResponse, QueryGateways } from './cluster-traces.ts';
 import type { LocalTraces } from './local-traces.ts';
-import { traceQuerySchema, traceResponseSchema } from './trace-query.ts';
+import { type TraceQuery, traceQuerySchema, traceResponseSchema } from './trace-query.ts';
 
 /** Sends a trace query to every gateway in the cluster: directly to this one, and through `peer` to the others. */
 export function createGatewayQuerier(
@@ -49,21 +53,30 @@ export function withHistoryCopies(
   listCopies: ListHistoryCopies,
 ): QueryGateways {
   return async (query, timeoutMs) => {
-    if (query.ask === 'find' || query.ask === 'parts' || query.ask === 'flow')
-      return queryGateways(query, timeoutMs);
+    if (query.ask === 'find' || query.ask === 'parts') return queryGateways(query, timeoutMs);
     const [responses, copies] = await Promise.all([queryGateways(query, timeoutMs), listCopies()]);
     const responding = responses.flatMap(({ node, sources }) => (sources === null ? [] : node));
-    const copied = await readMissingHistories(copies, responding, async ({ holder, origin }) =>
-      holder === null
-        ? (await local.handleQuery({ ...query, origin })).sources
-        : parseSources(await peerClient.trace(holder, JSON.stringify({ ...query, origin }), timeoutMs)),
-    );
+    const copied = await readMissingHistories(copies, responding, async (copy) => {
+      const copyQuery = toCopyQuery(query, copy);
+      return copy.holder === null
+        ? (await local.handleQuery(copyQuery)).sources
+        : parseSources(await peerClient.trace(copy.holder, JSON.stringify(copyQuery), timeoutMs));
+    });
     const copiedResponses = copied.map(({ copy, result: sources }) => {
       const node = copy.nodes.at(-1)!;
       return { node, name: responses.find((response) => response.node === node)?.name ?? node, sources };
     });
     return [...responses, ...copiedResponses];
   };
+}
+
+/** Leaves out of any sum what a restored gateway has from its backup. */
+function toCopyQuery(
+  query: Exclude<TraceQuery, { ask: 'find' | 'parts' }>,
+  { origin, endedBy }: HistoryCopy,
+): TraceQuery {
+  if (!endedBy || (query.ask !== 'rule-hits' && query.ask !== 'flow')) return { ...query, origin };
+  return { ...query, origin, sinceMs: Math.max(query.sinceMs ?? 0, endedBy.backupAtMs) };
 }
 
 /** Returns null for a missing response, or an incompatible one from another version. */

@@ -1,6 +1,8 @@
 /** The rows of a trace index that other gateways copy. Each copy derives its own search terms from them. */
+import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import { createChangeRow, type Row } from '#node/storage/trace/change-log.ts';
 import { extractTimeMs } from './build-trace.ts';
+import { FLOW } from './flow-copy.ts';
 import type { Change } from './trace-changes.ts';
 import { buildMessageWrites, type Write, writeAll } from './trace-keys.ts';
 import type { Store } from './trace-postings.ts';
@@ -9,26 +11,32 @@ import { retainedSinceMs } from './trace-removal.ts';
 const MESSAGE = 'mail!';
 const REJECTION = 'rejected!';
 
-export const COPIED_TRACE_PREFIXES = [MESSAGE, REJECTION];
+export const COPIED_TRACE_PREFIXES = [FLOW, MESSAGE, REJECTION];
 
-/** The time at which the row's retention period began. */
-export const traceRowTimeMs = ([key, value]: Row): number =>
-  key.startsWith(MESSAGE) ? retainedSinceMs(JSON.parse(value)) : extractTimeMs(key.slice(REJECTION.length));
+/** Whether the row's retention period began before `beforeMs`. */
+export function isExpiredRow([key, value]: Row, beforeMs: number): boolean {
+  if (key.startsWith(REJECTION)) return extractTimeMs(key.slice(REJECTION.length)) < beforeMs;
+  if (!key.startsWith(MESSAGE)) return false;
+  // No record precedes its message, so most rows need not be parsed.
+  if ((parseSpoolIdTime(key.slice(MESSAGE.length)) ?? 0) > beforeMs) return false;
+  return retainedSinceMs(JSON.parse(value)) < beforeMs;
+}
 
 export async function writeCopiedRows(store: Store, rows: readonly Row[]): Promise<void> {
   const stored = await store.getMany(rows.map(([key]) => key));
-  const messages = new Map<string, Change>();
+  const messages = new Map<string, Change & { text: string }>();
   const writes: Write[] = [];
   const changedKeys: string[] = [];
   for (const [index, [key, value]] of rows.entries()) {
     const previous = stored[index];
     if (previous === value || !COPIED_TRACE_PREFIXES.some((prefix) => key.startsWith(prefix))) continue;
     changedKeys.push(key);
-    if (key.startsWith(REJECTION)) writes.push({ type: 'put', key, value });
+    if (!key.startsWith(MESSAGE)) writes.push({ type: 'put', key, value });
     else
       messages.set(key.slice(MESSAGE.length), {
         previous: previous === undefined ? null : JSON.parse(previous),
         parts: JSON.parse(value),
+        text: value,
       });
   }
   if (changedKeys.length === 0) return;

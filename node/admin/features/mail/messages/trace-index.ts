@@ -6,7 +6,7 @@
  *
  * Keys: `mail!<id>` → parts; `time!<time key>`; `term!<field>!<value>` NUL `<time key>` for each term of message-terms.ts;
  * `tail!<journal>` → checkpoint, written with or after the data it covers; and those of address-list.ts,
- * rejection-index.ts and change-log.ts.
+ * rejection-index.ts, flow-copy.ts and change-log.ts.
  */
 
 import { Lock } from '#domain/kernel/lock.ts';
@@ -25,7 +25,9 @@ import { createJournalExpirer } from '#node/storage/trace/expire-journals.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import { openHistoryDatabase, recordDeletion } from '#node/storage/trace/history-database.ts';
 import { JOURNALS } from '#node/storage/trace/journal.ts';
+import { pruneFlowHours, readFlowHours } from './flow-copy.ts';
 import type { IsInternalAddress } from './flow-counts.ts';
+import type { FlowHours } from './flow-steps.ts';
 import {
   ingestRejections,
   pruneRejections,
@@ -66,6 +68,8 @@ export interface TraceIndex {
   /** The local records of these messages. Unknown messages are omitted. */
   parts(spoolIds: readonly string[]): Promise<readonly StoredParts[]>;
   ruleHits(sinceMs: number): Promise<{ hits: RuleHitCount[]; adopted: string[] }>;
+  /** For a copy. */
+  flowHours(sinceMs: number): Promise<FlowHours>;
   readRows(cursor: string): Promise<RowPage>;
   /** For a copy. Must not overlap with `scrub` or `expire`. */
   writeRows(rows: readonly Row[]): Promise<void>;
@@ -122,6 +126,7 @@ export async function openTraceIndex(
       next = await writeLock.run(() => expireMessages(store, expiry, after));
     }
     await pruneRejections(store, expiry.beforeMs);
+    await pruneFlowHours(store, expiry.nowMs);
     await pruneChanges(store, expiry.nowMs);
   }
 
@@ -138,6 +143,7 @@ export async function openTraceIndex(
         hits: await countRuleHits(store, sinceMs),
         adopted: await listAdoptedSince(store, sinceMs),
       })),
+    flowHours: (sinceMs) => database.use((store) => readFlowHours(store, sinceMs)),
     readRows: (cursor) => query((store) => readRowPage(store, COPIED_TRACE_PREFIXES, cursor)),
     writeRows: (rows) => query((store) => writeLock.run(() => writeCopiedRows(store, rows))),
     async scrub(scrubber) {

@@ -31,11 +31,13 @@ export const collectAddressKeys = (keys: readonly string[]): Set<string> =>
       .flatMap((key) => addressKey(key.slice('term!'.length, key.indexOf('\u0000'))) ?? []),
   );
 
-/** Stores these messages, by ID, and updates their search terms. */
-export function buildMessageWrites(changes: ReadonlyMap<string, Change>): Write[] {
+/** Stores these messages, by ID, and updates their search terms. `text` is `parts` as JSON, if the caller has it. */
+export function buildMessageWrites(
+  changes: ReadonlyMap<string, Change & { readonly text?: string }>,
+): Write[] {
   const writes: Write[] = [];
   const allTerms = new Set<string>();
-  for (const [id, { previous, parts }] of changes) {
+  for (const [id, { previous, parts, text }] of changes) {
     const terms = extractSearchTerms(parts);
     let keys = indexKeys(parts, id, terms);
     if (previous) {
@@ -46,7 +48,7 @@ export function buildMessageWrites(changes: ReadonlyMap<string, Change>): Write[
     }
     for (const key of keys) writes.push({ type: 'put', key, value: '' });
     for (const term of terms) allTerms.add(term);
-    writes.push({ type: 'put', key: `mail!${id}`, value: JSON.stringify(parts) });
+    writes.push({ type: 'put', key: `mail!${id}`, value: text ?? JSON.stringify(parts) });
   }
   for (const key of [...allTerms].flatMap((term) => addressKey(term) ?? []))
     writes.push({ type: 'put', key, value: '' });

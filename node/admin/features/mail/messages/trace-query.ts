@@ -68,7 +68,8 @@ export const traceQuerySchema = z.discriminatedUnion('ask', [
     limit: z.number().int().min(1).max(ROWS_MAX),
   }),
   z.strictObject({ ask: z.literal('parts'), spoolIds: z.array(spoolId).max(ROWS_MAX) }),
-  flowQuerySchema,
+  /** A copy's hours before `sinceMs` count as empty. */
+  flowQuerySchema.extend({ origin, sinceMs: z.number().optional() }),
   /** CAs seen in signed mail that are neither trusted nor distrusted yet. */
   z.strictObject({ ask: z.literal('authorities'), origin }),
   /** An address's certificates that wait for their CA to be trusted. */
@@ -98,6 +99,8 @@ export type TraceQuery = z.infer<typeof traceQuerySchema>;
 /** Results from one gateway's journals. `of` is null for the responder's own, or names the node whose replica was read. */
 const sourceSchema = z.object({
   of: z.string().max(80).nullable(),
+  /** The replica is from before `of` was restored from a backup, so it has records that `of` lacks. */
+  isBeforeRestore: z.boolean().optional(),
   /** For `find`: the time keys of the matching messages. */
   moments: z.array(timeKey).max(ROWS_MAX).default([]),
   rejections: z.array(rejectionSchema).max(ROWS_MAX).readonly().optional(),

@@ -136,7 +136,7 @@ async function collectReports<Query extends object>(
       ? loadLocalReport({ ...query, origin })
       : sendRequest(peerProxy, holder, request, { ...query, origin }, PEER_ACTION_TIMEOUT_MS),
   );
-  const findCopy = (node: string) => copied.find(({ copy }) => copy.nodes.includes(node));
+  const findCopy = (node: string) => copied.find(({ copy }) => !copy.endedBy && copy.nodes.includes(node));
   const gaps: ReportGap[] = [];
   const addGap = (kind: ReportGap['kind'], gateway: string, { fromMs, untilMs }: Period): void => {
     const overlap = { fromMs: Math.max(fromMs, period.fromMs), untilMs: Math.min(untilMs, period.untilMs) };
@@ -153,12 +153,22 @@ async function collectReports<Query extends object>(
     if (!part) addGap('unreachable', name, { fromMs: copy?.untilMs ?? joinedAtMs, untilMs: Infinity });
     addUncounted(name, joinedAtMs, part ?? result);
   }
-  for (const { node, name, fromMs, untilMs } of history.removed) {
+  for (const { node, name, fromMs, untilMs, wasDrained } of history.removed) {
     // A gateway that has joined again still has its counts.
     if (copies.some(({ nodes }) => nodes.includes(node) && nodes.at(-1) !== node)) continue;
     const { copy, result } = findCopy(node) ?? {};
     addUncounted(name, fromMs, result);
-    if (!copy?.isFinal) addGap('removed', name, { fromMs: copy?.untilMs ?? fromMs, untilMs });
+    // A gateway that stopped responding may have gone on handling mail.
+    if (!wasDrained || !copy?.isFinal) addGap('removed', name, { fromMs: copy?.untilMs ?? fromMs, untilMs });
+  }
+  for (const { copy, result } of copied) {
+    const { nodes, endedBy, untilMs } = copy;
+    if (!endedBy) continue;
+    const node = nodes.at(-1)!;
+    const { name = node } =
+      history.current.get(node) ?? history.removed.find((other) => other.node === node) ?? {};
+    for (const gap of result.gaps) if (gap.untilMs > endedBy.backupAtMs) addGap('no-records', name, gap);
+    addGap('no-records', name, { fromMs: untilMs, untilMs: endedBy.atMs });
   }
   return {
     parts: [...gatewayReports.flatMap(({ part }) => part ?? []), ...copied.map(({ result }) => result)],
@@ -172,14 +182,20 @@ async function loadMembershipHistory({ ledger, nowMs }: ReportDeps) {
   const [[first], events] = await Promise.all([ledger.read(1n, 1), ledger.readStream(CLUSTER_STREAM)]);
   const installedAtMs = first?.atMs ?? nowMs();
   const current = new Map<string, { name: string; fromMs: number }>();
-  const removed: (Period & { node: string; name: string })[] = [];
+  const removed: (Period & { node: string; name: string; wasDrained: boolean })[] = [];
+  let draining: string | null = null;
   for (const event of events.map((stored) => decodeEvent<ClusterEvent>(clusterDecider, stored))) {
     if (event.type === 'GatewayAdmitted') {
       const isFounder = current.size + removed.length === 0;
       current.set(event.node, { name: event.name, fromMs: isFounder ? installedAtMs : event.at });
+    } else if (event.type === 'DepartureBegun') {
+      draining = event.node;
+    } else if (event.type === 'DepartureCalledOff' || event.type === 'DepartureGivenUp') {
+      draining = null;
     } else if (event.type === 'GatewayRemoved') {
       const gateway = current.get(event.node);
-      if (gateway) removed.push({ ...gateway, node: event.node, untilMs: event.at });
+      const wasDrained = draining === event.node;
+      if (gateway) removed.push({ ...gateway, node: event.node, untilMs: event.at, wasDrained });
       current.delete(event.node);
     }
   }

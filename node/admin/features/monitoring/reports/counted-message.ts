@@ -45,8 +45,8 @@ type Departure = (Pick<ReportEntry, 'atMs' | 'month'> & { readonly hasTls: boole
 
 /** Unencrypted mail has the method `tlsUnknown`, which `toReportEntries` resolves. */
 export interface CountedMessage {
-  /** Keyed by a digest of the recipient. */
-  readonly incoming: Readonly<Record<string, ReportEntry>>;
+  /** Keyed by a digest of the recipient. Null if the gateway that had the message before has counted it. */
+  readonly incoming: Readonly<Record<string, ReportEntry | null>>;
   /** Keyed by a digest of the queue ID and the address, like `departures`. */
   readonly outgoing: Readonly<Record<string, OutgoingCopy>>;
   readonly departures: Readonly<Record<string, Departure>>;
@@ -141,7 +141,8 @@ export function toReportEntries({
     const existing = byAddress.get(address);
     if (!existing || exposureRank(entry) > exposureRank(existing)) byAddress.set(address, entry);
   }
-  return [...byAddress.values(), ...Object.values(incoming).map((entry) => withTls(entry, receivedWithTls))];
+  const received = Object.values(incoming).flatMap((entry) => (entry ? withTls(entry, receivedWithTls) : []));
+  return [...byAddress.values(), ...received];
 }
 
 const withTls = (entry: ReportEntry, hasTls: boolean | undefined): ReportEntry =>
@@ -187,9 +188,8 @@ function collectOutgoing(
   return copies;
 }
 
-/** The gateway that made the decision has counted the message, before another took it over. */
-const isResumed = (step: Reason): boolean =>
-  typeof step !== 'string' && step.code === 'step.firstDecision.resumed';
+const hasStep = (steps: readonly Reason[], code: string): boolean =>
+  steps.some((step) => typeof step !== 'string' && step.code === code);
 
 function collectIncoming(
   { atMs, sender, verdict, recipients, isDemo }: DecisionRecord,
@@ -204,9 +204,15 @@ function collectIncoming(
     method: toReportMethod(arrivalEncryption(verdict)),
     ...(isDemo && { isDemo }),
   } as const;
-  const entries = mergeRecords<ReportEntry>();
-  for (const { recipient, end, reasonCodes = [] } of recipients)
-    if (end === 'delivered' && isInternal(recipient) && !reasonCodes.some(isResumed))
-      entries[digestKey(recipient)] = { ...common, internal: getDomain(recipient) };
+  const entries = mergeRecords<ReportEntry | null>();
+  for (const { recipient, end, reasonCodes = [] } of recipients) {
+    if (!isInternal(recipient)) continue;
+    const key = digestKey(recipient);
+    if (!hasStep(reasonCodes, 'step.firstDecision.resumed')) {
+      if (end === 'delivered') entries[key] = { ...common, internal: getDomain(recipient) };
+    } else if (end === 'delivered' || hasStep(reasonCodes, 'step.firstDecision.unusable')) {
+      entries[key] = null; // The first gateway had queued it. A copy that cannot be made again is decided again here.
+    }
+  }
   return entries;
 }

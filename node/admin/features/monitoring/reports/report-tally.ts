@@ -8,19 +8,29 @@
  * - the same after `demo!`: the counts of messages that were processed in demo mode, which are shown only while it lasts
  * - `message!<time>!<spool id>`: what has been counted for a message, so that later records correct it
  * - `progress`: the journal offsets. They are written in one batch with the counts, so a crash counts nothing twice.
+ * - `restored`: the time of the last restore whose counts have been moved to a copy
  * - those of change-log.ts, by which other gateways copy the counts
  */
 
 import type { ClassicLevel } from 'classic-level';
 import { Lock } from '#domain/kernel/lock.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
-import { COUNTED_JOURNALS, type IsInternalAddress } from '#node/admin/features/mail/messages/flow-counts.ts';
+import {
+  COUNTED_JOURNALS,
+  type CountedJournal,
+  type IsInternalAddress,
+} from '#node/admin/features/mail/messages/flow-counts.ts';
 import { readTraceLine, type TraceRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
+import {
+  findPreviousHistory,
+  type PreviousHistory,
+  readOwnHistory,
+} from '#node/storage/history/own-history.ts';
 import { isSharedNoticeId, parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
-import { createChangeRow, type RowPage, readRowPage } from '#node/storage/trace/change-log.ts';
+import { createChangeRow, NO_ROWS, type RowPage, readRowPage } from '#node/storage/trace/change-log.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import { openHistoryDatabase, recordDeletion } from '#node/storage/trace/history-database.ts';
 import {
@@ -71,6 +81,13 @@ interface TallyOptions {
 
 const messageKey = (spoolId: string): string =>
   `message!${toSortableKey(parseSpoolIdTime(spoolId) ?? 0)}!${spoolId}`;
+
+const parseChunks = (
+  chunks: readonly { journal: CountedJournal; lines: readonly string[] }[],
+): TraceRecord[] =>
+  chunks
+    .flatMap(({ journal, lines }) => lines.flatMap((line) => readTraceLine(journal, line) ?? []))
+    .filter(({ spoolId }) => !isSharedNoticeId(spoolId) && !isNoticeTraceId(spoolId));
 
 export type ReportTally = Awaited<ReturnType<typeof openReportTally>>;
 
@@ -129,9 +146,7 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
     for (const chunks of readNewLinesInLockstep(layout.trace, COUNTED_JOURNALS, progress.tails)) {
       if (isClosing) return;
       for (const { journal, checkpoint } of chunks) progress.tails[journal] = checkpoint;
-      const records = chunks
-        .flatMap(({ journal, lines }) => lines.flatMap((line) => readTraceLine(journal, line) ?? []))
-        .filter(({ spoolId }) => !isSharedNoticeId(spoolId) && !isNoticeTraceId(spoolId));
+      const records = parseChunks(chunks);
       for (const { source, record } of records) {
         if (source !== 'protect') continue;
         if (hasLostLines && record.atMs > lostAfterMs)
@@ -170,6 +185,34 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
     }
     await pruneHours(store, nowMs);
   }
+
+  /**
+   * Moves the backup's counts to a copy of the previous history, where later counts from another gateway can replace
+   * them. The rows of single messages stay, so that waiting mail is counted when it leaves. Safe to repeat after a crash.
+   */
+  async function moveRestoredCounts(store: Store, { origin, endedBy }: PreviousHistory): Promise<void> {
+    if ((await store.get('restored')) === endedBy.atMs) return;
+    const progress = await readProgress(store);
+    // The backup's journals are newer than its counts. These lines are read again later, which changes nothing.
+    for (const chunks of readNewLinesInLockstep(layout.trace, COUNTED_JOURNALS, progress.tails)) {
+      const records = parseChunks(chunks).filter(
+        ({ record }) => record.atMs >= progress.prunedUntilMs && record.atMs < endedBy.atMs,
+      );
+      await countRecords(store, records, progress);
+    }
+    const keys = new Set<string>();
+    for (let page = { ...NO_ROWS, hasMore: true }; page.hasMore; ) {
+      page = await readRowPage(store, COPIED_COUNT_PREFIXES, page.cursor);
+      await copies.writeRows(origin, page.rows);
+      for (const [key] of page.rows) if (key !== 'progress') keys.add(key);
+    }
+    const batch = store.batch().put('restored', endedBy.atMs);
+    for (const key of keys) batch.del(key);
+    await batch.write({ sync: true });
+  }
+
+  const previous = findPreviousHistory(readOwnHistory(layout));
+  if (previous) await database.use((store) => moveRestoredCounts(store, previous));
 
   const catchUp = (store: Store): Promise<void> => lock.run(() => ingest(store));
 

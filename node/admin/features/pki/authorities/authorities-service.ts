@@ -171,11 +171,11 @@ async function listUndecided({ queryGateways, models }: AuthoritiesDeps): Promis
     .sort((a, b) => b.lastAtMs - a.lastAtMs);
 }
 
-/** Merges what two gateways have seen of one CA. */
+/** Merges what two gateways have seen of one CA. A restored gateway shares the first sightings with its earlier history. */
 const mergeSightings = (a: SeenCa, b: SeenCa): SeenCa => ({
   ...a,
   addresses: [...new Set([...a.addresses, ...b.addresses])],
-  mails: a.mails + b.mails,
+  mails: a.firstAtMs === b.firstAtMs ? Math.max(a.mails, b.mails) : a.mails + b.mails,
   firstAtMs: Math.min(a.firstAtMs, b.firstAtMs),
   lastAtMs: Math.max(a.lastAtMs, b.lastAtMs),
 });

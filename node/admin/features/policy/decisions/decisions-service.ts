@@ -293,7 +293,7 @@ export async function loadClusterHits(
       (responseSources ?? []).map(({ of, mails }) => ({ owner: of ?? node, mails })),
     );
     // Each counted gateway's records of a message, once, however many copies there are.
-    const mails = counted.flatMap(({ node }) => {
+    const mails = [...new Set(counted.map(({ node }) => node))].flatMap((node) => {
       const records = sources.flatMap(({ owner, mails: found }) => (owner === node ? found : []));
       return [...new Map(records.map((mail) => [mail.spoolId, mail])).values()];
     });

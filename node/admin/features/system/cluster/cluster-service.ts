@@ -61,10 +61,13 @@ const REFUSAL_CODES: Readonly<Record<string, RefusalCode>> = {
   removed: 'not-allowed',
 };
 
+/** A gateway that is only busy must not count as having lost its copies. */
+const HISTORY_TIMEOUT_MS = 8000;
+
 export function clusterService(
   deps: ServiceDeps & {
     readonly cluster: ClusterClient;
-    readonly surveyHistory: () => Promise<HistorySurvey>;
+    readonly surveyHistory: (timeoutMs: number) => Promise<HistorySurvey>;
     readonly peerProxy: Pick<PeerProxyClient, 'getDrainState' | 'listUncopied' | 'probes'>;
   },
 ) {
@@ -131,7 +134,8 @@ export function clusterService(
       return { ...status, warnings, uncopied, replacement: await mapErrors(findReplacement(status)) };
     },
     /** Which gateways have each gateway's traces, decision records, report counts and pending CAs. */
-    history: async (): Promise<HistoryStatus> => describeHistory(await deps.surveyHistory()),
+    history: async (): Promise<HistoryStatus> =>
+      describeHistory(await deps.surveyHistory(HISTORY_TIMEOUT_MS)),
     ...replacementService,
     /** The steps that `init` would take, one sentence each. Rejects if `init` would. */
     async plan(): Promise<readonly string[]> {

@@ -115,17 +115,17 @@ export class HistoryReplicator {
     return !isOutdated && performance.now() - this.#seenAt.get(node)! < ABSENCE_MS;
   }
 
-  /** Records the origin's node ids, and whether the copy was up to date when the origin went away. */
+  /** Records the origin's node ids, its restore, and whether the copy was up to date when the origin went away. */
   #trackOrigin(history: SurveyedHistory, copy: Holding): void {
-    const { origin, nodes, owner, holdings } = history;
+    const { origin, nodes, owner, endedBy, holdings } = history;
     const isRunning = owner !== null && (owner.inventory !== null || owner.isOutdated);
     const isFinal =
       !isRunning &&
       holdings.some(
         ({ version, isFinal, isFollowing }) => version === copy.version && (isFinal || isFollowing),
       );
-    if (isFinal !== copy.isFinal || nodes.length > copy.nodes.length)
-      this.#ports.local.updateCopy(origin, { isFinal, nodes: [...nodes] });
+    if (isFinal !== copy.isFinal || nodes.length > copy.nodes.length || endedBy?.atMs !== copy.endedBy?.atMs)
+      this.#ports.local.updateCopy(origin, { isFinal, nodes: [...nodes], endedBy });
   }
 
   #startTransfer(source: Holding, surveyedAt: number, signal: AbortSignal): void {
@@ -149,10 +149,11 @@ export class HistoryReplicator {
 
   async #pull(source: Holding, signal: AbortSignal): Promise<void> {
     const { local, parts } = this.#ports;
-    const { origin, nodes, version, isComplete, isFinal } = source;
+    const { origin, nodes, version, isComplete, isFinal, restore, endedBy } = source;
     const before = local.getCopy(origin);
     const cursors = { ...before.cursors };
-    if (nodes.length > before.nodes.length) local.updateCopy(origin, { nodes });
+    if (nodes.join() !== before.nodes.join() || endedBy?.atMs !== before.endedBy?.atMs)
+      local.updateCopy(origin, { nodes, restore, endedBy });
     let savedAt = performance.now();
     for (const [name, part] of parts) {
       const key = `${source.gateway.node} ${name}`;

@@ -4,9 +4,10 @@ import { chooseHolders } from './placement.ts';
 
 /** The traces, decision records, report counts and pending CAs of one gateway. */
 export interface HistoryCopiesRow {
+  /** For a history that a restore has ended, the node id followed by `@` and the time of the restore. */
   readonly node: string;
   readonly name: string;
-  /** `outdated`: it runs a release that does not replicate history. `former`: it is no longer a member. */
+  /** `outdated`: it runs a release that does not replicate history. `former`: it was removed, or restored from a backup. */
   readonly state: 'running' | 'unreachable' | 'outdated' | 'former';
   /** The names of the responding gateways that have this history, including its own. A copy may be a few seconds behind. */
   readonly holders: readonly string[];
@@ -30,7 +31,7 @@ export const matchesNewest = (holding: Holding, { holdings: [newest] }: Surveyed
   holding.version === newest?.version && holding.isComplete === newest.isComplete;
 
 function toRow(history: SurveyedHistory): HistoryCopiesRow {
-  const { owner, nodes, holdings } = history;
+  const { owner, nodes, endedBy, holdings } = history;
   const node = owner?.node ?? nodes.at(-1)!;
   const state = describeState(owner);
   const isCurrent = (holding: Holding): boolean =>
@@ -39,7 +40,7 @@ function toRow(history: SurveyedHistory): HistoryCopiesRow {
       : matchesNewest(holding, history) && (holding.isComplete || state === 'former');
   const newestCopy = holdings.find(({ isOriginal, isComplete }) => !isOriginal && isComplete);
   return {
-    node,
+    node: endedBy ? `${node}@${new Date(endedBy.atMs).toISOString()}` : node,
     name: owner?.name ?? node.replace(NODE_SUFFIX, ''),
     state,
     holders:
@@ -63,7 +64,15 @@ export function describeHistory({ gateways, histories }: HistorySurvey): History
   const isMember = gateways.some(({ isSelf, inventory }) => isSelf && inventory?.own);
   const withoutHistory = gateways
     .filter((gateway) => !histories.some(({ owner }) => owner === gateway))
-    .map((owner): SurveyedHistory => ({ origin: owner.node, nodes: [owner.node], owner, holdings: [] }));
+    .map(
+      (owner): SurveyedHistory => ({
+        origin: owner.node,
+        nodes: [owner.node],
+        owner,
+        endedBy: null,
+        holdings: [],
+      }),
+    );
   const rows = (isMember ? [...histories, ...withoutHistory] : [])
     .map(toRow)
     .sort((a, b) => a.node.localeCompare(b.node));
@@ -78,9 +87,12 @@ export function describeHistory({ gateways, histories }: HistorySurvey): History
 
 /**
  * Whether other gateways have every history that this one has. Its own may still grow, for example by rejected
- * connections, so changes after `sinceMs` are not waited for.
+ * connections, so changes after `sinceMs` are not waited for. Neither are gateways that can never take a copy: the
+ * operator was warned of that.
  */
-export function isHandedOver({ histories }: HistorySurvey, sinceMs: number): boolean {
+export function isHandedOver({ gateways, histories }: HistorySurvey, sinceMs: number): boolean {
+  const others = gateways.filter(({ isSelf }) => !isSelf);
+  if (others.length > 0 && others.every(({ isOutdated }) => isOutdated)) return true;
   return histories.every((history) => {
     const [newest] = history.holdings;
     if (!newest?.gateway.isSelf || history.owner?.isOutdated) return true;

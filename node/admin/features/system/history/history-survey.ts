@@ -9,6 +9,7 @@ import {
 import type { ListHistoryCopies } from '#node/admin/server/api/history-copies.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import type { Restore } from '#node/storage/history/own-history.ts';
 import { type HistorySummary, historySummarySchema, type LocalHistory } from './local-history.ts';
 
 const inventorySchema = z.object({
@@ -38,8 +39,9 @@ export interface Holding extends HistorySummary {
 export interface SurveyedHistory {
   readonly origin: string;
   readonly nodes: readonly string[];
-  /** The member whose history it is; null for a former member. */
+  /** The member whose history it is; null for a former member, and if a restore has ended the history. */
   readonly owner: SurveyedGateway | null;
+  readonly endedBy: Restore | null;
   /** The original first, then the newest copy. */
   readonly holdings: readonly Holding[];
 }
@@ -58,7 +60,7 @@ export interface SurveyPorts {
 }
 
 export interface HistorySurveyor {
-  survey(): Promise<HistorySurvey>;
+  survey(timeoutMs?: number): Promise<HistorySurvey>;
   readonly listCopies: ListHistoryCopies;
   readonly peerHandler: PeerHandler;
 }
@@ -71,9 +73,9 @@ export function createHistorySurveyor({
 }: SurveyPorts): HistorySurveyor {
   const readInventory = () => ({ own: local.own(), copies: local.copies() });
 
-  async function survey(): Promise<HistorySurvey> {
+  async function survey(timeoutMs?: number): Promise<HistorySurvey> {
     const responses = await gateways.queryAll(async (node, isOutdated) => {
-      const inventory = await sendRequest(peerProxy, node, INVENTORY, {});
+      const inventory = await sendRequest(peerProxy, node, INVENTORY, {}, timeoutMs);
       return { inventory, isOutdated: isOutdated && inventory === null };
     });
     const surveyed = [
@@ -91,11 +93,12 @@ export function createHistorySurveyor({
     survey,
     async listCopies() {
       const { histories } = await survey();
-      return histories.flatMap(({ origin, nodes, holdings }) =>
+      return histories.flatMap(({ origin, nodes, endedBy, holdings }) =>
         holdings
           .filter(({ isOriginal }) => !isOriginal)
           .map(({ gateway, version, isFinal }) => {
-            return { origin, nodes, holder: gateway.isSelf ? null : gateway.node, untilMs: version, isFinal };
+            const holder = gateway.isSelf ? null : gateway.node;
+            return { origin, nodes, endedBy, holder, untilMs: version, isFinal };
           }),
       );
     },
@@ -119,7 +122,20 @@ function groupByOrigin(gateways: readonly SurveyedGateway[]): SurveyedHistory[] 
     ];
   });
   return [...Map.groupBy(all.sort(byRecency), ({ origin }) => origin)].map(([origin, holdings]) => {
-    const nodes = holdings[0]!.nodes;
-    return { origin, nodes, owner: gateways.find(({ node }) => nodes.includes(node)) ?? null, holdings };
+    const { nodes, isOriginal } = holdings[0]!;
+    const endedBy = isOriginal ? null : findEndingRestore(holdings, all);
+    const member = gateways.find(({ node }) => nodes.includes(node)) ?? null;
+    return { origin, nodes, owner: endedBy ? null : member, endedBy, holdings };
   });
+}
+
+/** The first restore of the history's gateway after the history began. The same backup may be restored repeatedly. */
+function findEndingRestore(holdings: readonly Holding[], all: readonly Holding[]): Restore | null {
+  const { nodes, restore } = holdings[0]!;
+  const [first = null] = all
+    .filter((holding) => holding.nodes.some((node) => nodes.includes(node)))
+    .flatMap((holding) => [holding.restore ?? [], holding.endedBy ?? []].flat())
+    .filter(({ atMs }) => atMs > (restore?.atMs ?? 0))
+    .sort((a, b) => a.atMs - b.atMs);
+  return first;
 }

@@ -11,6 +11,14 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { listOrigins, ORIGIN_PATTERN } from '#node/storage/history/copy-layout.ts';
+import {
+  findPreviousHistory,
+  type OwnHistory,
+  readOwnHistory,
+  restoreSchema,
+  toOrigin,
+  writeOwnHistory,
+} from '#node/storage/history/own-history.ts';
 import { JOURNALS } from '#node/storage/trace/journal.ts';
 
 export const originSchema = z.string().regex(ORIGIN_PATTERN);
@@ -23,6 +31,10 @@ const summarySchema = z.object({
   isComplete: z.boolean(),
   /** The copy was up to date when the origin stopped responding. */
   isFinal: z.boolean(),
+  /** The restore with which the history began, if any. */
+  restore: restoreSchema.nullable().default(null),
+  /** The restore with which its gateway began another history, if any. */
+  endedBy: restoreSchema.nullable().default(null),
 });
 
 export const historySummarySchema = summarySchema.extend({
@@ -39,8 +51,6 @@ const copyStateSchema = summarySchema.extend({
   pushedAtMs: z.number(),
 });
 export type CopyState = z.infer<typeof copyStateSchema>;
-
-const ownStateSchema = summarySchema.pick({ nodes: true });
 
 /** Several polls, on a gateway that is busy. */
 const FOLLOWING_MS = 30_000;
@@ -60,17 +70,23 @@ export class LocalHistory {
   readonly #copies = new Map<string, CopyState>();
   /** When each copy was last up to date, in `performance.now()` time. */
   readonly #upToDateAt = new Map<string, number>();
-  #nodes: string[];
+  #own: OwnHistory;
   #fingerprint: string | null = null;
   #version = 0;
 
   constructor(ports: LocalHistoryPorts) {
     this.#ports = ports;
-    const { historyOrigin, historyCopyStates } = ports.layout;
-    this.#nodes = readJsonFile(historyOrigin, ownStateSchema)?.nodes ?? [];
-    for (const origin of listOrigins(historyCopyStates, '.json')) {
+    this.#own = readOwnHistory(ports.layout);
+    for (const origin of listOrigins(ports.layout.historyCopyStates, '.json')) {
       const state = readJsonFile(this.#statePath(origin), copyStateSchema);
       if (state) this.#copies.set(origin, state);
+    }
+    const previous = findPreviousHistory(this.#own);
+    if (previous && !this.#copies.has(previous.origin)) {
+      // The backup's counts become a copy (report-tally.ts). Its other records stay in the new history.
+      const { origin, restore, endedBy } = previous;
+      const { nodes } = this.#own;
+      this.updateCopy(origin, { nodes, restore, endedBy, version: endedBy.backupAtMs, isComplete: true });
     }
   }
 
@@ -78,16 +94,24 @@ export class LocalHistory {
   own(): HistorySummary | null {
     const { layout, self, isKnownNode, fingerprint } = this.#ports;
     if (!isKnownNode(self())) return null;
-    if (!this.#nodes.includes(self())) {
-      const nodes = [...this.#nodes, self()];
-      writeDurable(layout.historyOrigin, JSON.stringify({ nodes }));
-      this.#nodes = nodes;
+    if (!this.#own.nodes.includes(self())) {
+      const own = { ...this.#own, nodes: [...this.#own.nodes, self()] };
+      writeOwnHistory(layout, own);
+      this.#own = own;
     }
     const current = fingerprint();
     if (current !== this.#fingerprint) this.#version = Math.max(this.#version + 1, Date.now());
     this.#fingerprint = current;
-    const flags = { isComplete: true, isFinal: false, isFollowing: true };
-    return { origin: this.#nodes[0]!, nodes: this.#nodes, version: this.#version, ...flags };
+    return {
+      origin: toOrigin(this.#own),
+      nodes: this.#own.nodes,
+      version: this.#version,
+      isComplete: true,
+      isFinal: false,
+      isFollowing: true,
+      restore: this.#own.restores.at(-1) ?? null,
+      endedBy: null,
+    };
   }
 
   /** Omits the copies that this data folder has brought from another cluster. */
@@ -97,9 +121,9 @@ export class LocalHistory {
       listOrigins(folder),
     );
     return [...new Set([...this.#copies.keys(), ...pushed])].flatMap((origin) => {
-      const { nodes, version, isComplete, isFinal } = this.#copies.get(origin) ?? this.getCopy(origin);
+      const { cursors: _, pushedAtMs: __, ...summary } = this.#copies.get(origin) ?? this.getCopy(origin);
       const isFollowing = this.isFollowing(origin);
-      return nodes.some(isKnownNode) ? [{ origin, nodes, version, isComplete, isFinal, isFollowing }] : [];
+      return summary.nodes.some(isKnownNode) ? [{ ...summary, origin, isFollowing }] : [];
     });
   }
 
@@ -112,6 +136,8 @@ export class LocalHistory {
         version: pushedAtMs,
         isComplete: false,
         isFinal: false,
+        restore: null,
+        endedBy: null,
         cursors: {},
         pushedAtMs,
       };
@@ -126,9 +152,10 @@ export class LocalHistory {
     this.#copies.set(origin, state);
   }
 
-  /** The origin's latest node id. */
-  currentNode(origin: string): string {
-    return this.#copies.get(origin)?.nodes.at(-1) ?? origin;
+  /** The origin's latest node id, and whether that gateway has been restored from a backup since. */
+  findOwner(origin: string): { node: string; isRestored: boolean } {
+    const { nodes = [origin], endedBy = null } = this.#copies.get(origin) ?? {};
+    return { node: nodes.at(-1)!, isRestored: endedBy !== null };
   }
 
   /** `atMs` is in `performance.now()` time. */

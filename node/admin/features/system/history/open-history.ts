@@ -3,7 +3,7 @@ import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { SECOND_MS } from '#domain/kernel/time-units.ts';
 import { createRecordScrubber } from '#domain/users/erasure/scrub-record.ts';
-import { traceRowTimeMs } from '#node/admin/features/mail/messages/trace-copy.ts';
+import { isExpiredRow } from '#node/admin/features/mail/messages/trace-copy.ts';
 import type { Retention } from '#node/admin/features/system/retention/retention.ts';
 import type { PeerHandler } from '#node/admin/server/api/gateway-requests.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
@@ -24,7 +24,7 @@ type HistoryDeps = Pick<ServiceDeps, 'layout' | 'settings' | 'models' | 'nowMs' 
   Pick<SurveyPorts, 'gateways' | 'peerProxy'>;
 
 interface HistoryStores extends Pick<ReplicatorPorts, 'appliedErasures' | 'removalLock'> {
-  readonly traces: RowStore;
+  readonly traces: RowStore & { readonly flowRows: RowStore };
   readonly counts: RowStore;
   readonly retention: Pick<Retention, 'expiredBeforeMs'>;
 }
@@ -56,7 +56,7 @@ export function openHistory(deps: HistoryDeps) {
 
   /** A trace may have reached its origin's index after an erasure, so the source cannot vouch for it. */
   function admitTraces(rows: Row[], expiredBeforeMs: number): Row[] {
-    const retained = rows.filter((row) => traceRowTimeMs(row) >= expiredBeforeMs);
+    const retained = rows.filter((row) => !isExpiredRow(row, expiredBeforeMs));
     const erasures = retained.length === 0 ? [] : models.erasures.all().flatMap(({ erased }) => erased ?? []);
     if (erasures.length === 0) return retained;
     const scrub = createRecordScrubber(erasures);
@@ -75,6 +75,7 @@ export function openHistory(deps: HistoryDeps) {
       ['cas', cas],
       ['signers', signers],
       ['counts', createRowPart(counts)],
+      ['flow', createRowPart(traces.flowRows)],
       ['decisions', createDecisionPart({ layout, listOwnFiles, expiredBeforeMs })],
       ['traces', createRowPart(traces, (rows) => admitTraces(rows, retention.expiredBeforeMs().traces))],
     ]);
@@ -91,5 +92,5 @@ export function openHistory(deps: HistoryDeps) {
     };
   }
 
-  return { survey, listCopies, currentNode: (origin: string) => local.currentNode(origin), replicate };
+  return { survey, listCopies, findOwner: (origin: string) => local.findOwner(origin), replicate };
 }

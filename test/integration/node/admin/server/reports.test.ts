@@ -246,14 +246,18 @@ it('counts each recipient once by method and TLS, whatever the order of the reco
   assert.deepEqual(summary.unencrypted, [{ domain: 'b.example', count: 2 }]);
 });
 
-it('counts an incoming message once if another gateway carries out its decision', async (t) => {
+it('counts an incoming message once if another gateway carries out its decision, or has to decide again', async (t) => {
   const { first, second, report, advanceTo } = await stage(t);
-  const incoming = (more = {}) =>
-    decided('m1', [to('anna@example.org', 'none', more)], { zone: 'outside', sender: 'x@a.example' });
+  const incoming = (more = {}, id = 'm1') =>
+    decided(id, [to('anna@example.org', 'none', more)], { zone: 'outside', sender: 'x@a.example' });
   first.write('protect', incoming());
   second.write('protect', incoming({ reasonCodes: [{ code: 'step.firstDecision.resumed' }] }));
+  const steps = ['resumed', 'unusable'].map((step) => ({ code: `step.firstDecision.${step}` }));
+  first.write('protect', incoming({}, 'm2'));
+  second.write('protect', incoming({ end: 'hold', reasonCodes: steps }, 'm2'));
+  second.write('protect', incoming({}, 'm2'));
   advanceTo(END_MS);
-  assert.equal((await report()).incoming.total, 1);
+  assert.equal((await report()).incoming.total, 2);
 });
 
 it('counts a partly encrypted message as unencrypted, and a forwarded one in both directions', async (t) => {
@@ -420,6 +424,39 @@ it('names the time before an older gateway began to count, and a gateway that wa
     gaps.map(({ kind, gateway }) => `${kind} ${gateway}`),
     ['no-records gw-1', 'removed name of n0'],
   );
+
+  const copy = {
+    origin: 'n0',
+    nodes: ['n0'],
+    endedBy: null,
+    holder: null,
+    untilMs: nowMs - 2 * DAY_MS,
+    isFinal: true,
+  };
+  const withCopy = {
+    ...deps,
+    listHistoryCopies: async () => [copy],
+    localReports: {
+      ...deps.localReports,
+      steps: async () => ({ gaps: [], rows: [], steps: [], unencrypted: [] }),
+    },
+  };
+  async function listGapsAfter(...kinds: string[]) {
+    const events = await ledger.readStream('');
+    const departure = kinds.map((kind) => event(kind, 'n0', nowMs - DAY_MS - 1));
+    const readStream = async () => events.toSpliced(2, 0, ...departure);
+    return (await reportsService({ ...withCopy, ledger: { ...ledger, readStream } }).summary({ range: '7d' }))
+      .gaps;
+  }
+  const sinceLastCopy = {
+    kind: 'removed',
+    gateway: 'name of n0',
+    fromMs: copy.untilMs,
+    untilMs: nowMs - DAY_MS,
+  };
+  assert.deepEqual(await listGapsAfter(), [sinceLastCopy]);
+  assert.deepEqual(await listGapsAfter('DepartureBegun', 'DepartureGivenUp'), [sinceLastCopy]);
+  assert.deepEqual(await listGapsAfter('DepartureBegun'), []);
 });
 
 it('shows and sends each organisation only its own mail', async (t) => {

@@ -1,16 +1,23 @@
 /** History replication between admin servers in one process, with real stores and without a network. */
 import assert from 'node:assert/strict';
-import { appendFileSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, it } from 'node:test';
 import { Lock } from '#domain/kernel/lock.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { addressDigest, type ErasedAddress } from '#domain/users/erasure/pseudonym.ts';
 import { spoolIdFromTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
+import { createClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { createFlowQuery } from '#node/admin/features/mail/messages/flow-steps.ts';
 import { openLocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import {
+  createGatewayQuerier,
+  withHistoryCopies,
+} from '#node/admin/features/mail/messages/query-gateways.ts';
 import { buildProtectionSummary } from '#node/admin/features/monitoring/reports/cluster-reports.ts';
 import { createLocalReports, reportHandlers } from '#node/admin/features/monitoring/reports/local-reports.ts';
 import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
+import { loadClusterHits } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { recordJobs } from '#node/admin/features/policy/records/record-jobs.ts';
 import { describeHistory, isHandedOver } from '#node/admin/features/system/history/history-status.ts';
 import { openHistory } from '#node/admin/features/system/history/open-history.ts';
@@ -22,6 +29,7 @@ import { dataLayout } from '#node/platform/config/layout.ts';
 import { listRecordFiles, readRecordLines } from '#node/storage/decisions/record-file.ts';
 import { createRecordWriter } from '#node/storage/decisions/record-writer.ts';
 import { listDecisionFolders } from '#node/storage/history/copy-layout.ts';
+import { beginHistoryAfterRestore } from '#node/storage/history/own-history.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { filesContaining } from '#test/support/consensus/redactions.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
@@ -82,7 +90,7 @@ async function start(node: string, { site = '', folder = node } = {}) {
   }
   const deps = { ...stage.parts, layout, models, gateways, peerProxy: { adminRequest } };
   const history = openHistory(deps as never);
-  const traces = await openLocalTraces(layout, deps.log, {} as never, isInternal, history.currentNode);
+  const traces = await openLocalTraces(layout, deps.log, {} as never, isInternal, history.findOwner);
   const tally = await openReportTally(layout, deps.log, { isInternal, timeZone: 'UTC' });
   const removal = {
     ...deps,
@@ -103,7 +111,32 @@ async function start(node: string, { site = '', folder = node } = {}) {
     appliedErasures: erasure.applied,
   });
   const localReports = createLocalReports(tally, () => null);
+  const peerClient = {
+    trace: async (id: string, query: string) =>
+      JSON.stringify((await running.get(id)?.traces.handleQuery(JSON.parse(query))) ?? null),
+  };
+  const direct = createGatewayQuerier(traces, peerClient, gateways as never);
+  const queryGateways = withHistoryCopies(direct, traces, peerClient, history.listCopies);
   const gateway = {
+    traces,
+    /** How many messages the search, the report, the chart and the rule hits show for the whole cluster. */
+    async countEverywhere(): Promise<number[]> {
+      const cluster = createClusterTraces(queryGateways);
+      const page = await cluster.search({ search: '', state: null, before: null, limit: 100 });
+      const flow = await cluster.flow(createFlowQuery('7d', Date.now(), 0));
+      const { hits } = await loadClusterHits(queryGateways, 0);
+      return [
+        page.rows.length,
+        await gateway.countEncrypted(),
+        flow.rows.reduce((sum, { fromInside }) => sum + fromInside, 0),
+        Math.max(
+          0,
+          ...[...Map.groupBy(hits, ({ rule }) => rule).values()].map((same) =>
+            same.reduce((sum, { messages }) => sum + messages, 0),
+          ),
+        ),
+      ];
+    },
     layout,
     history,
     erase: erasure.erase,
@@ -204,7 +237,7 @@ it('keeps a copy at the other site, and hands it on until no original gateway is
     assert.equal(describeHistory(await successor.history.survey()).isRedundant, false);
     await pollAll();
     assert.equal(describeHistory(await successor.history.survey()).isUpToDate, true);
-    assert.equal(await successor.countEncrypted(), 3);
+    assert.deepEqual(await successor.countEverywhere(), [3, 3, 3, 3]);
   }
   for (const gateway of running.values()) {
     assert.deepEqual(await gateway.find(), ids.toSorted());
@@ -255,6 +288,18 @@ it('takes nothing from a gateway that has not applied an erasure, and erases eve
   assert.equal(listDecisionFolders(b.layout).flatMap(listRecordFiles).length, 3, 'each file once');
 });
 
+it('applies to its copies the erasures that release 0.3.0 carried out during a downgrade', async () => {
+  const a = await start('a');
+  const b = await start('b');
+  await a.deliver(MARKER);
+  await b.poll();
+  await a.leave();
+  await b.stop();
+  erase(MARKER);
+  writeFileSync(b.layout.erasureProgress, JSON.stringify({ done: [erasures[0]!.pseudonym], offsets: {} }));
+  assert.deepEqual(await (await start('b')).recordedSenders(), []);
+});
+
 it('does not bring back expired records from a gateway that still has them', async () => {
   const a = await start('a');
   const b = await start('b');
@@ -290,6 +335,62 @@ it('counts a removed gateway once when it joins again with its data folder', asy
   assert.deepEqual(await b.holders(), ['a-again: a-again b', 'b: a-again b']);
   await running.get('a-again')!.leave();
   assert.deepEqual([await b.countEncrypted(), await b.recordedSenders()], [2, ['before', 'uncopied']]);
+});
+
+it('keeps what a restored gateway recorded after its backup, and counts everything once', async () => {
+  const b = await start('b');
+  const original = await start('a');
+  await original.deliver('counted', Date.now() - 9 * HOUR_MS);
+  await pollAll();
+  await original.stop();
+  const { root } = stage.parts.layout;
+  traceMessage(original.layout.trace, 'only-in-the-journals@example.org', Date.now() - 8 * HOUR_MS);
+  cpSync(original.layout.root, join(root, 'backup'), { recursive: true });
+  async function restore(folder: string): Promise<Gateway> {
+    await running.get('a')?.stop();
+    cpSync(join(root, 'backup'), join(root, folder), { recursive: true });
+    beginHistoryAfterRestore(dataLayout(join(root, folder)), 'a', Date.now() - 7 * HOUR_MS);
+    return start('a', { folder });
+  }
+  await (await start('a')).deliver('after-backup', Date.now() - 5 * HOUR_MS);
+  await pollAll();
+
+  for (const count of [4, 5]) {
+    const restored = await restore(`restored-${count}`);
+    await restored.deliver(`after-restore-${count}`, Date.now() - count * 1000);
+    await pollAll();
+    await pollAll();
+    for (const gateway of [restored, b])
+      assert.deepEqual(await gateway.countEverywhere(), [count, count, count, count]);
+    assert.equal(describeHistory(await b.history.survey()).isUpToDate, true);
+  }
+  await b.leave();
+  const last = running.get('a')!;
+  assert.deepEqual(await last.countEverywhere(), [5, 5, 5, 5]);
+  assert.ok((await last.recordedSenders()).includes('after-backup'));
+});
+
+it('has the counts of its backup if no other gateway is left, also after a restart', async () => {
+  const original = await start('a');
+  await original.deliver('before');
+  await original.poll();
+  await original.stop();
+  beginHistoryAfterRestore(original.layout, 'a', Date.now());
+  for (const count of [2, 3]) {
+    const restored = await start('a');
+    await restored.deliver(`after-${count}`, Date.now() + count);
+    assert.deepEqual(await restored.countEverywhere(), [count, count, count, count]);
+    await restored.stop();
+  }
+});
+
+it('does not wait for a handover to gateways that cannot hold a copy', async () => {
+  const a = await start('a');
+  await (await start('b')).stop();
+  const survey = await a.history.survey();
+  assert.equal(isHandedOver(survey, 0), false);
+  const gateways = survey.gateways.map((gateway) => ({ ...gateway, isOutdated: !gateway.isSelf }));
+  assert.equal(isHandedOver({ ...survey, gateways }, 0), true);
 });
 
 it('vouches for a copy only if it was up to date when its gateway went away', async () => {
