@@ -62,7 +62,9 @@ export function createLocalErasure({
   const path = layout.erasureProgress;
   const saved = readJsonFile(path, progressSchema);
   const wasDowngraded = saved?.includesCopies === false && listCopyLayouts(layout).length > 0;
-  let progress = saved && !wasDowngraded ? saved : { done: [], offsets: {} };
+  let progress: Omit<z.infer<typeof progressSchema>, 'includesCopies'> = saved && !wasDowngraded
+    ? saved
+    : { done: [], offsets: {} };
   let savedAtMs = performance.now();
   let isMarked = saved?.includesCopies === true;
   let isIndexStale = false;
