@@ -60,6 +60,8 @@ const PRIMITIVES: readonly Primitive[] = [
       'node/cluster/shadow/owner/holder-notifier.ts',
       'node/formats/inspection/document-child.ts',
       'node/formats/render/chromium.ts',
+      'node/host/supervisor/downtime-log.ts',
+      'node/host/supervisor/hang-watch.ts',
       'node/partners/webmail/front-end-supervisor.ts',
       'node/partners/webmail/sessions.ts',
       'node/platform/ipc/heartbeat.ts',
