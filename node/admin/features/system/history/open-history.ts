@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { SECOND_MS } from '#domain/kernel/time-units.ts';
 import { createRecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import { isExpiredRow } from '#node/admin/features/mail/messages/trace-copy.ts';
-import type { Retention } from '#node/admin/features/system/retention/retention.ts';
 import type { PeerHandler } from '#node/admin/server/api/gateway-requests.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { fileTag } from '#node/platform/files/file-tag.ts';
@@ -26,7 +25,8 @@ type HistoryDeps = Pick<ServiceDeps, 'layout' | 'settings' | 'models' | 'nowMs' 
 interface HistoryStores extends Pick<ReplicatorPorts, 'appliedErasures' | 'removalLock'> {
   readonly traces: RowStore & { readonly flowRows: RowStore };
   readonly counts: RowStore;
-  readonly retention: Pick<Retention, 'expiredBeforeMs'>;
+  /** Copies must not bring back records from before these times. */
+  readonly retention: { expiredBeforeMs(): { readonly traces: number; readonly decisions: number } };
 }
 
 export function openHistory(deps: HistoryDeps) {
