@@ -131,8 +131,8 @@ import { externalUsersService } from '#node/admin/features/users/users/external-
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import type { AlertSources } from '#node/admin/server/api/alert-source.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
-import type { OfflineActionDeps } from '#node/admin/server/api/offline-actions.ts';
 import type { ListHistoryCopies } from '#node/admin/server/api/history-copies.ts';
+import type { OfflineActionDeps } from '#node/admin/server/api/offline-actions.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
