@@ -1,16 +1,17 @@
 /**
  * A pair that runs the last release is upgraded one gateway at a time, with deferred and quarantined messages on both.
- * Needs etcd.
+ * Then one is lost. Needs etcd.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { SMTPServer } from 'smtp-server';
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
+import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
 import { startWatchdog, stopEtcdMembers } from '#test/support/cluster/process-watchdog.ts';
 import { addDomain, cli, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { findCopies, findOwners } from '#test/support/cluster/two-copies.ts';
@@ -19,9 +20,11 @@ import { freePort } from '#test/support/free-port.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { PROGRAM } from '#test/support/program.ts';
+import { tlsServerFiles } from '#test/support/tls-server-files.ts';
 import { LAST_RELEASE, releasedProgram } from './releases.ts';
 
 const WITHIN_MS = 300_000;
+const PASSWORD = 'entered on the last release';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-released-'));
 const unleash = startWatchdog(folder);
@@ -59,7 +62,11 @@ async function startReleased(prepare?: (data: string, file: string) => void): Pr
   const settings = {
     node: `gw-${n}`,
     cluster: { peer: { port }, etcd: { advertiseHost: 'localhost', clientPort, peerPort } },
-    send: { routes: [{ domain: 'later.example', host: '127.0.0.1', port: laterPort, tls: 'none' }] },
+    send: {
+      routes: [
+        { domain: 'later.example', host: '127.0.0.1', port: laterPort, tls: 'mandatory', user: 'relay' },
+      ],
+    },
   };
   install(n, released.node, released.main);
   gateways.push(await runGateway(settings, folder, prepare, programOf(n), nodeLink(n)));
@@ -110,6 +117,10 @@ before(async () => {
   released = releasedProgram();
   laterPort = await freePort();
   const voter = await startReleased();
+  // Only the voter has it, because the standby joins later.
+  const passwordFile = join(folder, 'password');
+  writeFileSync(passwordFile, PASSWORD);
+  releasedCli(voter.settingsFile, 'routes', 'set-password', 'later.example', '--password-file', passwordFile);
   for (const domain of ['example.org', 'later.example']) await addDomain(voter, domain);
   await quarantineByRule({ appears: async () => {} } as never, [voter]);
   releasedCli(voter.settingsFile, 'cluster', 'init', '--keep-settings', '--reason', 'test');
@@ -147,9 +158,12 @@ describe(`a pair that runs ${LAST_RELEASE}`, () => {
 
   it('delivers every waiting message once', async (t) => {
     const arrived: string[] = [];
+    const { key, chain } = tlsServerFiles(folder);
     const later = new SMTPServer({
-      authOptional: true,
-      disabledCommands: ['STARTTLS'],
+      key: readFileSync(key),
+      cert: readFileSync(chain),
+      onAuth: ({ username, password }, _session, done) =>
+        password === PASSWORD ? done(null, { user: username }) : done(new Error('wrong password')),
       async onData(stream, _session, done) {
         arrived.push(/^Subject: (.*)\r$/m.exec(Buffer.concat(await stream.toArray()).toString())![1]!);
         done();
@@ -184,5 +198,25 @@ describe(`a pair that runs ${LAST_RELEASE}`, () => {
     const set = ['config', 'set', 'cluster.offlineLimitMs', '72h', '--cluster', '--reason', 'test'];
     await succeeds(cli(gateways[0]!.settingsFile, ...set));
     for (const { layout } of gateways) await eventually(async () => readFileSync(layout.majorityContact));
+  });
+
+  it('keeps the decisions and counts from before the upgrade when a gateway is lost', async () => {
+    const [voter, standby] = gateways as [Gateway, Gateway];
+    const countIncoming = async (): Promise<number> => {
+      const { months } = await voter.admin.query('reports.monthly', {});
+      let total = 0;
+      for (const month of months)
+        total += (await voter.admin.query('reports.monthly', { month })).incoming.noTls;
+      return total;
+    };
+    const sentDuringUpgrades = gateways.length;
+    await eventually(async () => (await countIncoming()) === waiting.length + sentDuringUpgrades);
+    await eventually(async () => (await voter.admin.query('cluster.history')).isUpToDate);
+    await killWithEtcd(standby);
+    await eventually(async () => (await countIncoming()) === waiting.length + sentDuringUpgrades);
+    for (const spoolId of waiting) {
+      const { recipients, missing } = await voter.admin.mutate('decisions.replay', { spoolId });
+      assert.deepEqual([missing, recipients.map(({ differences }) => differences)], [[], [[]]], spoolId);
+    }
   });
 });
