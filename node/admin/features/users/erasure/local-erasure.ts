@@ -71,6 +71,7 @@ export function createLocalErasure({
   let applied: string | null = null;
 
   async function applyErasures(pseudonym?: string): Promise<void> {
+    forgetUnknownErasures();
     const erasures = models.erasures
       .all()
       .flatMap(({ erased, inProgress }) =>
@@ -79,13 +80,24 @@ export function createLocalErasure({
     const unapplied = erasures.filter((erased) => !progress.done.includes(erased.pseudonym));
     if (unapplied.length > 0) applied = null;
     if (erasures.length > 0) await scrubFiles(erasures, unapplied);
-    applied = digestApplied();
+    applied = hash('sha256', [...new Set(progress.done)].sort().join());
   }
 
-  /** Omits those of an event log that this data folder had before it joined the cluster. */
-  function digestApplied(): string {
+  /**
+   * Forgets the erasures of a log that this data folder had earlier. A merge of diverged events repeats them under the
+   * same pseudonym, and by then this gateway has copied history from others that never applied them.
+   */
+  function forgetUnknownErasures(): void {
     const known = new Set(models.erasures.all().flatMap(({ erased }) => erased?.pseudonym ?? []));
-    return hash('sha256', [...known.intersection(new Set(progress.done))].sort().join());
+    const done = progress.done.filter((pseudonym) => known.has(pseudonym));
+    if (done.length < progress.done.length) save({ ...progress, done });
+  }
+
+  function save(next: typeof progress): void {
+    writeDurable(path, JSON.stringify({ ...next, includesCopies: true }));
+    progress = next;
+    savedAtMs = performance.now();
+    isMarked = true;
   }
 
   async function scrubFiles(
@@ -111,10 +123,7 @@ export function createLocalErasure({
       deleteImportsWithErasedData(join(layout.web, 'imports'), scrub);
     }
     progress = { done: [...progress.done, ...unapplied.map((erased) => erased.pseudonym)], offsets };
-    if (unapplied.length === 0 && isMarked && performance.now() - savedAtMs < SAVE_EVERY_MS) return;
-    writeDurable(path, JSON.stringify({ ...progress, includesCopies: true }));
-    savedAtMs = performance.now();
-    isMarked = true;
+    if (unapplied.length > 0 || !isMarked || performance.now() - savedAtMs >= SAVE_EVERY_MS) save(progress);
   }
 
   return { erase: (pseudonym) => removalLock.run(() => applyErasures(pseudonym)), applied: () => applied };

@@ -300,6 +300,23 @@ it('applies to its copies the erasures that release 0.3.0 carried out during a d
   assert.deepEqual(await (await start('b')).recordedSenders(), []);
 });
 
+it('applies a merged erasure again to the copies that it has made since it rejoined', async () => {
+  erase(MARKER);
+  await (await start('voter')).leave();
+  const [diverged] = erasures.splice(0);
+  const standby = await start('standby');
+  await standby.deliver(MARKER);
+  const rejoined = await start('rejoined', { folder: 'voter' });
+  await rejoined.poll();
+  assert.deepEqual(await rejoined.recordedSenders(), [MARKER]);
+  await rejoined.stop();
+
+  erasures.push({ ...diverged!, untilMs: Date.now() });
+  const restarted = await start('rejoined', { folder: 'voter' });
+  assert.deepEqual(await restarted.recordedSenders(), []);
+  assert.deepEqual(await filesContaining(restarted.layout.root, MARKER), []);
+});
+
 it('does not bring back expired records from a gateway that still has them', async () => {
   const a = await start('a');
   const b = await start('b');
