@@ -125,8 +125,9 @@ const LAYOUT_FATES: Readonly<Record<LayoutPath, FileFate>> = {
   tlsReported: machine('Each gateway reports on its own connections'),
   shadow: replicated('Copies of messages. Their owners make new ones'),
   shadowCounts: cache('Counted again'),
-  shadowDeliveries: machine(
-    'What this gateway delivered around an outage. It serves only to report duplicates',
+  // A backup would keep its digests of recipients beyond their retention period.
+  shadowDeliveries: withoutBackup(
+    machine('What this gateway delivered around an outage. It serves only to report duplicates'),
   ),
 
   trace: MIXED,

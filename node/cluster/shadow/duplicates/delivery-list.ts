@@ -4,7 +4,7 @@
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { z } from 'zod';
-import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { jsonReply, type PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import { SyncedLines } from '#node/platform/files/synced-lines.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
@@ -51,6 +51,7 @@ export class DeliveryList {
   /** How many have been dropped from the front in this run. */
   #dropped = 0;
   #savedLines: number;
+  #rewrittenAtMs = 0;
   #unsaved: Delivery[] = [];
 
   constructor(path: string) {
@@ -76,8 +77,10 @@ export class DeliveryList {
     const unsaved = this.#unsaved;
     this.#unsaved = [];
     this.#savedLines += unsaved.length;
-    if (this.#savedLines > 2 * kept.length) {
+    const isRewriteDue = this.#savedLines > kept.length && Math.abs(nowMs - this.#rewrittenAtMs) >= HOUR_MS;
+    if (isRewriteDue || this.#savedLines > 2 * kept.length) {
       this.#savedLines = kept.length;
+      this.#rewrittenAtMs = nowMs;
       await this.#file.rewrite([...kept]);
     } else if (unsaved.length > 0) await this.#file.append(...unsaved);
   }

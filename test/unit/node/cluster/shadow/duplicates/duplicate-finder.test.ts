@@ -101,3 +101,15 @@ it('finds a duplicate that is delivered after the gateways are back in contact',
   a.onDelivered({ id, to: TO, holder: 'b' });
   assert.deepEqual(await advance(), [1, 1]);
 });
+
+it('removes expired deliveries from the disk, however many newer ones there are', async (t) => {
+  const { a, advance, file, newId } = pair(t);
+  const old = newId();
+  a.onDelivered({ id: old, to: TO, holder: null });
+  await advance(6 * DAY_MS);
+  for (let n = 0; n < 5; n++) a.onDelivered({ id: newId(), to: TO, holder: null });
+  await advance();
+  assert.ok(readFileSync(file, 'utf8').includes(old));
+  await advance(DAY_MS);
+  assert.ok(!readFileSync(file, 'utf8').includes(old));
+});
