@@ -22,6 +22,8 @@ export type RecipientOutcome = Outcome & {
   readonly files?: NoticePassword;
   /** A new PDF password whose message was not sent. Later messages use it, and do not disclose it. */
   readonly futurePassword?: DisclosedPassword;
+  /** The same for a webmail password. */
+  readonly futureMailboxPassword?: DisclosedPassword;
   /** The codes that open the copy in the recipient's account as well as the password does. */
   readonly codes?: readonly ('sms' | 'email')[];
 };
@@ -149,10 +151,13 @@ function listDisclosedPasswords({ recipients }: SenderNotice): {
   const passwordsByKind = (kind: 'pdf' | 'webmail'): NoticePassword[] =>
     recipients.flatMap(({ outcome }) => (outcome.kind === kind ? [outcome.password] : []));
   const futurePasswords = recipients.map(({ outcome }) => outcome.futurePassword);
-  const filePasswords = recipients.map(({ outcome }) => outcome.files);
+  const otherMailboxPasswords = recipients.flatMap(({ outcome }) => [
+    outcome.files,
+    outcome.futureMailboxPassword,
+  ]);
   return {
     pdfPasswords: [...passwordsByKind('pdf'), ...futurePasswords].filter(isDisclosed),
-    mailboxPasswords: [...passwordsByKind('webmail'), ...filePasswords].filter(isDisclosed),
+    mailboxPasswords: [...passwordsByKind('webmail'), ...otherMailboxPasswords].filter(isDisclosed),
   };
 }
 
@@ -185,15 +190,17 @@ function recipientText(
   outcome: RecipientOutcome,
 ): string {
   const t = noticeTexts(language);
-  const { files, futurePassword, codes = [] } = outcome;
-  const futureLines = futurePassword
-    ? [`${t('sender.futurePdf')} ${passwordText(language, futurePassword)}`]
-    : [];
-  const fileLines = files ? [`${t('sender.files')} ${passwordText(language, files, timeZone)}`] : [];
-  const byCode = codes.map((method) => t(`sender.alsoByCode.${method}`));
-  return [address, outcomeText(language, outcome, timeZone), ...futureLines, ...fileLines, ...byCode].join(
-    '\n    ',
+  const { files, futurePassword, futureMailboxPassword, codes = [] } = outcome;
+  const passwords = [
+    ['sender.futurePdf', futurePassword],
+    ['sender.futureMailbox', futureMailboxPassword],
+    ['sender.files', files],
+  ] as const;
+  const passwordLines = passwords.flatMap(([key, password]) =>
+    password ? `${t(key)} ${passwordText(language, password, timeZone)}` : [],
   );
+  const byCode = codes.map((method) => t(`sender.alsoByCode.${method}`));
+  return [address, outcomeText(language, outcome, timeZone), ...passwordLines, ...byCode].join('\n    ');
 }
 
 function outcomeText(language: Language, outcome: RecipientOutcome, timeZone?: string): string {

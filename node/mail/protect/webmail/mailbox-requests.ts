@@ -38,10 +38,12 @@ import {
   sendMailboxPasswordBySms,
 } from './deliver-password.ts';
 import { postponeNotification } from './notify-recipient.ts';
+import { isUndisclosedTo, type UndisclosedPasswordPorts } from './undisclosed-password.ts';
 
 export type MailboxHandler = (request: MailboxRequest) => Promise<MailboxResponse>;
 
 type MailboxPorts = PasswordDeliveryPorts &
+  UndisclosedPasswordPorts &
   Pick<ProtectContext, 'layout'> & {
     readonly pdfKeys: Pick<PdfKeysPort, 'signInSecret' | 'webmailCodeKeys'>;
     readonly sms: Sms;
@@ -69,6 +71,8 @@ export function createMailboxHandler(ports: MailboxPorts): MailboxHandler {
       if (deliversPassword && !(await deliverMailboxPassword(ports, account, sender)))
         return deferredResponse('messenger');
       const isSentBySms = deliversPassword && (await sendMailboxPasswordBySms(ports, account, request));
+      const isNew =
+        deliversPassword && (account.spoolId === spoolId || (await isUndisclosedTo(ports, account, sender)));
       const { webmail, pdf } = models;
       const partnerLanguage = resolvePartnerLanguage(models, account, sender, request.language);
       const link = await buildLinkFacts(ports, account, signIn);
@@ -76,7 +80,7 @@ export function createMailboxHandler(ports: MailboxPorts): MailboxHandler {
       // A combined notification has one link, which offers the methods of only one message.
       const postponed = isPasswordOnly ? await postponeNotification(ports, account, spoolId) : null;
       const earlierNotices: EarlierNotice[] = [];
-      if (isPasswordOnly && chosenAt === null)
+      if (isPasswordOnly && chosenAt === null && !isNew)
         earlierNotices.push({ purpose: 'password', message: account.spoolId });
       if (postponed) earlierNotices.push({ purpose: 'notification', message: postponed.previousSpoolId });
       return {
@@ -88,7 +92,7 @@ export function createMailboxHandler(ports: MailboxPorts): MailboxHandler {
         stream: accountStream(account),
         password,
         ...(!usesPassword && { isCodeOnly: true }),
-        isNew: deliversPassword && account.spoolId === spoolId,
+        isNew,
         isRenewed: password !== (account.firstPassword ?? account.opened),
         hasOwnPassword: chosenAt !== null,
         sharedBy: handedOver || isSentBySms || pdf.policy.delivery === 'messenger' ? null : account.sender,

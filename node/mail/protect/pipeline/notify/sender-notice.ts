@@ -193,9 +193,13 @@ function toRecipientOutcome(
       : { kind: 'waiting' };
   }
   if (quarantined || bounced) {
-    const password = pdf && describePdfPassword(pdf);
-    const future = password?.kind === 'disclosed' && { futurePassword: password };
-    return { kind: quarantined ? 'held' : 'returned', ...future };
+    const pdfPassword = pdf && describePdfPassword(pdf);
+    const mailboxPassword = mailbox && describeMailboxPassword(mailbox);
+    return {
+      kind: quarantined ? 'held' : 'returned',
+      ...(pdfPassword?.kind === 'disclosed' && { futurePassword: pdfPassword }),
+      ...(mailboxPassword?.kind === 'disclosed' && { futureMailboxPassword: mailboxPassword }),
+    };
   }
   const outgoingCopy = copies.find(({ copy }) => copy.deliverTo === recipient) ?? copies.at(-1);
   if (!outgoingCopy) return { kind: 'deleted' };

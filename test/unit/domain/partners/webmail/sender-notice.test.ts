@@ -52,6 +52,12 @@ describe('the notice to a sender', () => {
     assert.match(text, /Not sent.*future PDF files\. Password: k7qm-2xwd.*by phone/s);
   });
 
+  it('discloses a new webmail password even if its message was bounced', () => {
+    const futureMailboxPassword = { kind: 'disclosed', text: 'k7qm-2xwd', isRenewed: false } as const;
+    const { text } = noticeOf({ kind: 'returned', futureMailboxPassword });
+    assert.match(text, /Not sent.*secure mailbox\. Password: k7qm-2xwd.*by phone/s);
+  });
+
   it('says that a code opens the message too, and asks for digits without spaces only for a PDF', () => {
     const password = { kind: 'disclosed', text: '0123456789', isRenewed: false } as const;
     const { text } = noticeOf({ kind: 'webmail', password, codes: ['email'] });

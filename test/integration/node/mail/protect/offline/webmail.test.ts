@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
 import { DEFAULT_PDF_POLICY, type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { currentAccount } from '#domain/partners/webmail/address-accounts.ts';
 import { messageStatusDecider, messageStatusStream } from '#domain/partners/webmail/message-status.ts';
@@ -45,6 +46,7 @@ import {
   openWithPrivateKey,
 } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import { newSpoolId, unprocessedQueueId } from '#node/storage/spool/spool-id.ts';
 import { seededRandom } from '#test/support/fault/seeded-random.ts';
 import { type CutPair, cutPair } from '#test/support/node/mail/protect/offline/cut-pair.ts';
 import { bothSides, SENDER, type Side } from './both-sides.ts';
@@ -624,4 +626,39 @@ describe('seeded runs of both sides', () => {
         );
       }
     });
+});
+
+describe('a password whose first message is not processed', () => {
+  it('is disclosed with later messages, but only to the sender for whom it was generated', async () => {
+    const recipient = await begin(false);
+    const reasons = new Map<string, string>();
+    const handle = createMailboxHandler({ ...(portsOf('voter') as object), state: { reasons } } as never);
+    async function isDisclosed(sender: string, spoolId = newSpoolId('voter', 1, Date.now())) {
+      const response = await handle({ spoolId, sender, recipient, reset: false });
+      return response.kind === 'ready' && response.isNew;
+    }
+    const first = newSpoolId('voter', 1, Date.now());
+    async function remove(part: string): Promise<void> {
+      const action = {
+        type: 'QueuedMailDeleted',
+        part,
+        sender: SENDER,
+        recipients: [recipient],
+        at: 1,
+      } as const;
+      const command = { type: 'RecordAction', action, at: 1 } as const;
+      await execute(pair.voter.ledger, messageActionsDecider, messageStream(first), command, by());
+    }
+    const askBoth = async () => [await isDisclosed(SENDER), await isDisclosed(`other-${SENDER}`)];
+
+    assert.equal(await isDisclosed(SENDER, first), true);
+    assert.deepEqual(await askBoth(), [false, false]);
+    reasons.set(first, 'the scanner is down');
+    assert.deepEqual(await askBoth(), [true, false]);
+    reasons.clear();
+    await remove(`${first}.0.0123abcd`);
+    assert.deepEqual(await askBoth(), [false, false]);
+    await remove(unprocessedQueueId(first));
+    assert.deepEqual(await askBoth(), [true, false]);
+  });
 });
