@@ -206,7 +206,7 @@ describe(`a pair that runs ${LAST_RELEASE}`, () => {
       const { months } = await voter.admin.query('reports.monthly', {});
       let total = 0;
       for (const month of months)
-        total += (await voter.admin.query('reports.monthly', { month })).incoming.noTls;
+        total += (await voter.admin.query('reports.monthly', { month })).incoming.total;
       return total;
     };
     const sentDuringUpgrades = gateways.length;
