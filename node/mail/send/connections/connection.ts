@@ -190,6 +190,7 @@ async function authenticate(session: SmtpSession, spec: DestinationSpec): Promis
     spec.passwordFile === null
       ? (spec.tenant?.password ?? '')
       : readPasswordFile(spec.passwordFile).replace(/[\r\n]+$/, '');
+  if (password === '') throw new Error(`the password for ${spec.user} is empty`);
   await session.logIn({ user: spec.user, password });
 }
 

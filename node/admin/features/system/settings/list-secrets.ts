@@ -1,7 +1,7 @@
 /** The passwords and CA files that this gateway's settings need, and that all gateways share. */
 import { readFileSync } from 'node:fs';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { readCaFile } from '#node/platform/config/read-text-file.ts';
+import { isBlankPassword, readCaFile } from '#node/platform/config/read-text-file.ts';
 import { storedPasswordFile } from '#node/platform/config/route-passwords.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { storedProxyPasswordFile, storedScannerPasswordFile } from '#node/platform/config/stored-secrets.ts';
@@ -64,4 +64,10 @@ export function readSecret(kind: SecretUse['kind'], file: string): Buffer | null
   } catch {
     return null;
   }
+}
+
+/** Like `readSecret`, but also null if the file holds no password or certificate. */
+export function readUsableSecret(kind: SecretUse['kind'], file: string): Buffer | null {
+  const content = readSecret(kind, file);
+  return content === null || isBlankPassword(content) ? null : content;
 }

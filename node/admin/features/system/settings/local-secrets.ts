@@ -14,7 +14,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { listSecretUses, readSecret } from './list-secrets.ts';
+import { listSecretUses, readSecret, readUsableSecret } from './list-secrets.ts';
 import { isMember } from './plan-change.ts';
 import type { SecretVersion } from './secret-vault.ts';
 
@@ -106,15 +106,16 @@ export function openLocalSecrets(settings: Settings, layout: Layout, clusterId: 
   function read(name: string): LocalSecret | null {
     const path = toPath(name);
     const own = findOwnFile(name);
-    const ownContent = own && readSecret(own.kind, own.ownFile);
-    if (own && ownContent?.length) return readVersion(name, own.ownFile, ownContent, true);
+    const ownContent = own && readUsableSecret(own.kind, own.ownFile);
+    if (own && ownContent) return readVersion(name, own.ownFile, ownContent, true);
     const known = versions[name];
     // The withdrawal supersedes the version that this gateway had shared, and no later one.
     if (!own && known?.isOwn && caFiles.includes(path))
       store(name, { content: WITHDRAWN, changedAtMs: known.changedAtMs + 1 });
     // A CA file that cannot be read now must still be withdrawn when its setting is removed.
     if (own?.kind === 'cas') return known?.isOwn ? { ...known, content: WITHDRAWN, changedAtMs: 0 } : null;
-    const content = readSecret('password', path);
+    // An empty CA file is a withdrawal, but an empty password is damage.
+    const content = (caFiles.includes(path) ? readSecret : readUsableSecret)('password', path);
     if (content === null) return null;
     // Only a file that `sealgate.yaml` names can add a CA. Any other change of the stored file is undone.
     if (caFiles.includes(path) && versions[name]?.digest !== hash('sha256', content)) return null;

@@ -52,7 +52,8 @@ function toPasswordEntry(uses: readonly SecretUse[]): ReportEntry {
   const isRequired = uses.some((use) => use.isRequired);
   if (!files.every(mayExist)) return toEntry(null, isRequired);
   try {
-    return toEntry([...new Set(files.map((file) => readPasswordFile(file).replace(/[\r\n]+$/, '')))]);
+    const passwords = files.map((file) => readPasswordFile(file).replace(/[\r\n]+$/, ''));
+    return passwords.includes('') ? toEntry(null, isRequired) : toEntry([...new Set(passwords)]);
   } catch {
     return { source: 'file' }; // The administrator may have given only `send` access to it.
   }

@@ -317,3 +317,17 @@ it("brings no CA from an earlier cluster, and does not replace the new cluster's
   await settle(member, next.start(ROUTE, {}, mover.folder));
   assert.deepEqual([mover.password(), mover.cas(), member.cas()], ['production', '', null]);
 });
+
+it('never lets an emptied file replace a password', async () => {
+  const { start } = createCluster();
+  const withFile = start(`send: { routes: [{ ${RELAY}, passwordFile: secret }] }`, { secret: 'sesame' });
+  const all = [withFile, start(ROUTE), start(ROUTE)];
+  await settle(...all);
+  for (const blank of ['', '\n', '\ufeff\r\n']) {
+    writeFileSync(join(withFile.folder, 'secret'), blank);
+    all[1]!.enter(blank);
+    await settle(...all);
+    assert.deepEqual([all[1]!.password(), all[2]!.password()], ['sesame', 'sesame']);
+    assert.deepEqual(compare(...all), [['send.routes password (gw, relay.example:587)', ['gw-1']]]);
+  }
+});
