@@ -124,8 +124,10 @@ function explainTlsError(error: NodeJS.ErrnoException): Error {
 async function secureSocket(host: string, port: number, { logs }: SyslogSettings): Promise<Socket> {
   const { connectTls } = await import('#node/platform/fetch/connect-tls.ts');
   const { publicTlsOptions } = await import('#node/platform/fetch/public-cas.ts');
-  const files = [logs.tlsCaFile, logs.tlsCertificate, logs.tlsKey];
-  const [ca, cert, key] = await Promise.all(files.map((file) => file && readFile(file)));
+  const { readCaFile } = await import('#node/platform/config/read-text-file.ts');
+  const ca = logs.tlsCaFile && readCaFile(logs.tlsCaFile);
+  const files = [logs.tlsCertificate, logs.tlsKey];
+  const [cert, key] = await Promise.all(files.map((file) => file && readFile(file)));
   const context = { cert, key, minVersion: 'TLSv1.2' } as const;
   return connectTls({
     host,

@@ -5,7 +5,7 @@
 
 import type { ConnectionOptions, SecureContextOptions } from 'node:tls';
 import type { VerifiedTlsLevel } from '#domain/policy/facts.ts';
-import { readPemFile } from '#node/platform/config/read-text-file.ts';
+import { readCaFile, TextFileError } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { publicTlsOptions } from '#node/platform/fetch/public-cas.ts';
 import { watchPublishedFile } from '#node/platform/files/published-file.ts';
@@ -89,7 +89,14 @@ export type SmtpTlsOptions = (keyExchange: KeyExchange) => ConnectionOptions;
 
 /** Other gateways follow changes of the file at once, so this one does too. While it is unreadable, the last CAs apply. */
 function watchCaFile(caFile: string): () => readonly string[] {
-  const readCas = (): string[] => [readPemFile(caFile)];
+  function readCas(): string[] {
+    try {
+      return [readCaFile(caFile)];
+    } catch (error) {
+      if (error instanceof TextFileError) return []; // It has no certificate.
+      throw error;
+    }
+  }
   const initialCas = readCas();
   const getCas = watchPublishedFile(caFile, readCas, { error: () => {} });
   return () => getCas() ?? initialCas;
