@@ -8,11 +8,12 @@
 import { randomUUID } from 'node:crypto';
 import { lstatSync, lutimesSync, mkdirSync } from 'node:fs';
 import { z } from 'zod';
+import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
+import { readJsonFile, readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 
 const TOUCH_INTERVAL_MS = 2000;
@@ -50,6 +51,12 @@ export const isStarting = (
     if (subject === '') return uptimeMs < START_MS_MAX;
     return subject === name && kind === 'process-stop' && nowMs - sinceMs < START_MS_MAX;
   });
+
+/** A disk that loses its cache with the power can leave the file truncated. */
+function isDamaged(layout: Layout): boolean {
+  const text = readTextIfExists(layout.downtimeLog);
+  return text !== null && parseJsonOrNull(text) === null;
+}
 
 export interface DowntimeLog {
   processDown(name: string, isPlanned: boolean, sinceMs?: number): void;
@@ -107,7 +114,7 @@ export function openDowntimeLog({ layout, log }: Pick<ProcessContext, 'layout' |
   }
 
   // A new gateway has no record, and neither has one that was just upgraded. Neither has crashed.
-  if (previous === null) begin('stop', '', 0);
+  if (previous === null && !isDamaged(layout)) begin('stop', '', 0);
   else {
     const lastRunningMs = Math.min(Math.round(lstatSync(layout.downtimeLog).mtimeMs), Date.now());
     for (const entry of entries)

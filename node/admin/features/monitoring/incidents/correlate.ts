@@ -284,7 +284,10 @@ function isComplete(own: Observation, { observations, silent }: Survey): boolean
  */
 export function decide(own: Observation, survey: Survey, nowMs: number, waitMsMax: number): Decision | null {
   const ageMs = nowMs - endTime(own);
-  if (ageMs < TOLERANCE_MS || (ageMs < waitMsMax && !isComplete(own, survey))) return null;
+  // A machine may boot with a clock that is hours ahead, and then set it back.
+  const isInFuture = own.untilMs !== null && ageMs < -waitMsMax;
+  const isEarly = ageMs < TOLERANCE_MS || (ageMs < waitMsMax && !isComplete(own, survey));
+  if (isEarly && !isInFuture) return null;
   switch (own.kind) {
     case 'crash':
       return decideCrash(own, survey);

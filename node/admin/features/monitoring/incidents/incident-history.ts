@@ -83,10 +83,17 @@ export function mergeIncidents(incidents: Incident[], copies: readonly Incident[
   }
 }
 
-/** Oldest first. Every gateway retains the same ones. */
+/** No incident waits for more than an hour, so a later time is from before the clock was set back. */
+export function correctDueTime(incident: Incident, nowMs: number): void {
+  if (incident.dueAtMs === null || incident.dueAtMs <= nowMs + HOUR_MS) return;
+  incident.dueAtMs = nowMs;
+  incident.revision += 1;
+}
+
+/** Oldest first. Every gateway retains the same ones. One that has yet to be sent may only seem old, after a wrong clock. */
 export function retainIncidents(incidents: readonly Incident[], nowMs: number): Incident[] {
   return incidents
-    .filter(({ endedAtMs }) => endedAtMs > nowMs - RETENTION_MS)
+    .filter(({ endedAtMs, pending }) => endedAtMs > nowMs - RETENTION_MS || pending.length > 0)
     .sort((a, b) => a.endedAtMs - b.endedAtMs || a.id.localeCompare(b.id))
     .slice(-INCIDENTS_MAX);
 }

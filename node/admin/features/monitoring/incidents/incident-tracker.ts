@@ -15,6 +15,7 @@ import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { decide, type Survey } from './correlate.ts';
 import {
   addIncident,
+  correctDueTime,
   dropPending,
   type Incident,
   incidentSchema,
@@ -154,6 +155,7 @@ export function createIncidentTracker(deps: TrackerDeps) {
     const hasUndecided = state.observations.some((item) => isUndecided(item) && item.untilMs !== null);
     const survey = await surveyGateways(hasUndecided);
     if (signal.aborted) return;
+    for (const incident of state.incidents) if (incident.sender === self) correctDueTime(incident, nowMs());
     if (hasUndecided) decideOwn(survey);
     adoptOrphans(survey);
     const channels = models.alertChannels.all().map(({ name }) => name);

@@ -1,6 +1,6 @@
 /** The supervisor tells a crash from a planned stop. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
@@ -32,4 +32,20 @@ it('records a crash only if the gateway was running, and knows which processes a
     readDowntimes(layout)!.map(({ kind, untilMs }) => untilMs !== null && kind),
     ['stop', 'process-stop', 'process-crash', 'crash', 'stop'],
   );
+});
+
+it('records a crash if the power loss has truncated its file', (t) => {
+  t.mock.timers.enable({ apis: ['setInterval'] });
+  const layout = dataLayout(mkdtempSync(join(tmpdir(), 'sealgate-downtime-')));
+  t.after(() => rmSync(layout.root, { recursive: true }));
+  const start = () => openDowntimeLog({ layout, log: pino({ level: 'silent' }) }).gatewayReady();
+  for (const bytes of [0, 20]) {
+    start();
+    truncateSync(layout.downtimeLog, bytes);
+    start();
+    assert.deepEqual(
+      readDowntimes(layout)?.map(({ kind }) => kind),
+      ['crash'],
+    );
+  }
 });

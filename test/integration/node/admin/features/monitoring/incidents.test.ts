@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import pino from 'pino';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { createIncidentTracker } from '#node/admin/features/monitoring/incidents/incident-tracker.ts';
 import type { Sample } from '#node/admin/features/monitoring/incidents/observer.ts';
 import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
@@ -297,4 +298,25 @@ it('reports the recovery of a new cluster that has reached the same generation',
     }
   }
   assert.deepEqual(sent, ['red cluster-recovered 2 one', 'red cluster-recovered 2 two']);
+});
+
+it('reports a crash at once if the gateway starts with a wrong clock, whenever that is corrected', async (t) => {
+  for (const errorMs of [2 * HOUR_MS, -400 * DAY_MS]) {
+    for (const secondsUntilCorrected of [4, 60]) {
+      const { world, sent, pass, a } = await simulate(t, ['a']);
+      world.nowMs += errorMs;
+      world.isChannelUp = false;
+      a.down('crash');
+      a.up();
+      await pass(secondsUntilCorrected);
+      world.nowMs -= errorMs;
+      world.isChannelUp = true;
+      await pass(30);
+      assert.equal(sent.length, 1, `${errorMs} ms wrong for ${secondsUntilCorrected} s`);
+      a.down('crash');
+      a.up();
+      await pass(30);
+      assert.equal(sent.length, 2);
+    }
+  }
 });
