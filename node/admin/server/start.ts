@@ -40,6 +40,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { createClusterClient } from '#node/cluster/administration/client.ts';
 import { createPeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
+import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import {
   createQuarantineClient,
   createSystemQueueClient,
@@ -117,7 +118,14 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const gateways = shutdown.add(createOtherGateways(cluster, peerProxy));
   const history = openHistory({ ...deps, gateways, peerProxy });
   const traces = shutdown.add(
-    await openLocalTraces(layout, log, createLocalRecords(reader, models), isInternal, history.findOwner),
+    await openLocalTraces(
+      layout,
+      log,
+      createLocalRecords(reader, models),
+      isInternal,
+      history.findOwner,
+      history.noteTracesExpired,
+    ),
   );
   const reportCounters = shutdown.add(
     await openReportTally(layout, log, { isInternal, timeZone, isDemo: settings.tryOut }),
@@ -167,6 +175,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     counts: reportCounters,
     retention,
     appliedErasures: erasure.applied,
+    restart: () => void createSupervisorClient(layout).restart('web'),
   });
   const serverDeps = {
     ...baseDeps,

@@ -1,7 +1,8 @@
 /**
  * The name of this gateway's own history (docs/development/adr/0041-history-replication.md).
  *
- * A member that is restored from a backup begins a new history, because the other gateways have more of the old one.
+ * A member that is restored from a backup begins a new history, because the other gateways have more of the old one. So
+ * does one whose data folder was put back to an earlier state, for example with a snapshot of its virtual machine.
  */
 import { hash } from 'node:crypto';
 import { z } from 'zod';
@@ -9,7 +10,12 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
-export const restoreSchema = z.object({ atMs: z.number(), backupAtMs: z.number() });
+export const restoreSchema = z.object({
+  atMs: z.number(),
+  backupAtMs: z.number(),
+  /** If the gateway noticed the restore only while running: what it counted after this time belongs to the new history. */
+  copiedUntilMs: z.number().optional(),
+});
 export type Restore = z.infer<typeof restoreSchema>;
 
 const ownHistorySchema = z.object({
@@ -17,19 +23,23 @@ const ownHistorySchema = z.object({
   nodes: z.array(z.string()),
   /** The latest last. */
   restores: z.array(restoreSchema).default([]),
+  /** Times at which the history has changed, the latest last. Each is saved here before another gateway learns of it. */
+  marks: z.array(z.number()).default([]),
 });
 export type OwnHistory = z.infer<typeof ownHistorySchema>;
+
+const MARKS_MAX = 1000;
 
 type OwnHistoryLayout = Pick<Layout, 'historyOrigin'>;
 
 export const readOwnHistory = ({ historyOrigin }: OwnHistoryLayout): OwnHistory =>
-  readJsonFile(historyOrigin, ownHistorySchema) ?? { nodes: [], restores: [] };
+  readJsonFile(historyOrigin, ownHistorySchema) ?? { nodes: [], restores: [], marks: [] };
 
 export const writeOwnHistory = ({ historyOrigin }: OwnHistoryLayout, history: OwnHistory): void =>
   writeDurable(historyOrigin, JSON.stringify(history));
 
 /** The data folder must have been a cluster member. */
-export function toOrigin({ nodes, restores }: OwnHistory): string {
+export function toOrigin({ nodes, restores }: Omit<OwnHistory, 'marks'>): string {
   const restore = restores.at(-1);
   return restore ? `restored-${hash('sha256', `${nodes[0]} ${restore.atMs}`).slice(0, 16)}` : nodes[0]!;
 }
@@ -49,12 +59,27 @@ export function findPreviousHistory({ nodes, restores }: OwnHistory): PreviousHi
   return { origin: toOrigin({ nodes, restores: earlier }), restore: earlier.at(-1) ?? null, endedBy };
 }
 
-/** For the restored data folder of the member `node`, before it starts. */
-export function beginHistoryAfterRestore(layout: OwnHistoryLayout, node: string, backupAtMs: number): void {
+/** For the restored data folder of the member `node`. Takes effect when `web` next starts. */
+export function beginHistoryAfterRestore(
+  layout: OwnHistoryLayout,
+  node: string,
+  backupAtMs: number,
+  copiedUntilMs?: number,
+): void {
   const { nodes, restores } = readOwnHistory(layout);
   const atMs = Math.max(Date.now(), backupAtMs + 1);
   writeOwnHistory(layout, {
     nodes: [...new Set([...nodes, node])],
-    restores: [...restores, { atMs, backupAtMs }],
+    restores: [...restores, { atMs, backupAtMs, copiedUntilMs }],
+    marks: [],
   });
 }
+
+export const withNewMark = (history: OwnHistory): OwnHistory => ({
+  ...history,
+  marks: [...history.marks, Math.max(Date.now(), (history.marks.at(-1) ?? 0) + 1)].slice(-MARKS_MAX),
+});
+
+/** Whether a copy with this mark has records that the data folder has lost. */
+export const isUnknownMark = ({ marks }: OwnHistory, mark: number): boolean =>
+  !marks.includes(mark) && (marks.length < MARKS_MAX || mark > marks[0]!);

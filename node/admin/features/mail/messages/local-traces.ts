@@ -44,6 +44,7 @@ export async function openLocalTraces(
     node,
     isRestored: false,
   }),
+  onReplicaExpired: (origin: string) => void = () => {},
 ): Promise<LocalTraces> {
   const flow = openFlowTally(layout, log, isInternalAddress);
   const folders = { journals: layout.trace, index: layout.traceIndex };
@@ -85,6 +86,7 @@ export async function openLocalTraces(
       rmSync(replica.index, { recursive: true, force: true });
       removingOwner = null;
     });
+    onReplicaExpired(owner);
   }
 
   async function writeRows(origin: string, rows: readonly Row[]): Promise<void> {

@@ -30,7 +30,13 @@ import {
   readOwnHistory,
 } from '#node/storage/history/own-history.ts';
 import { isSharedNoticeId, parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
-import { createChangeRow, NO_ROWS, type RowPage, readRowPage } from '#node/storage/trace/change-log.ts';
+import {
+  createChangeRow,
+  NO_ROWS,
+  type Row,
+  type RowPage,
+  readRowPage,
+} from '#node/storage/trace/change-log.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import { openHistoryDatabase, recordDeletion } from '#node/storage/trace/history-database.ts';
 import {
@@ -200,14 +206,19 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
       );
       await countRecords(store, records, progress);
     }
+    const later = await sumCountsAfter(store, endedBy.copiedUntilMs);
     const keys = new Set<string>();
     for (let page = { ...NO_ROWS, hasMore: true }; page.hasMore; ) {
       page = await readRowPage(store, COPIED_COUNT_PREFIXES, page.cursor);
-      await copies.writeRows(origin, page.rows);
+      await copies.writeRows(
+        origin,
+        page.rows.map((row) => subtractCounts(row, later)),
+      );
       for (const [key] of page.rows) if (key !== 'progress') keys.add(key);
     }
     const batch = store.batch().put('restored', endedBy.atMs);
     for (const key of keys) batch.del(key);
+    for (const [key, counts] of later) batch.put(key, counts);
     await batch.write({ sync: true });
   }
 
@@ -254,6 +265,24 @@ export const emptyCounts = (): Counts => Object.create(null);
 export function addCounts(counts: Counts, delta: Readonly<Counts> = {}): Counts {
   for (const [name, count] of Object.entries(delta)) counts[name] = (counts[name] ?? 0) + count;
   return counts;
+}
+
+/** The share of each row that was counted after `afterMs`, if that is given. */
+async function sumCountsAfter(store: Store, afterMs: number | undefined): Promise<Map<string, Counts>> {
+  const changes = createChangeSet();
+  if (afterMs === undefined) return changes.byKey;
+  for await (const message of store.values({ gt: 'message!', lt: 'message~' }))
+    for (const entry of toReportEntries({ ...EMPTY_COUNTED_MESSAGE, ...(message as CountedMessage) }))
+      if (entry.atMs > afterMs) changes.add(entry, 1);
+  return changes.byKey;
+}
+
+function subtractCounts([key, value]: Row, shares: ReadonlyMap<string, Counts>): Row {
+  const share = shares.get(key);
+  if (!share) return [key, value];
+  const counts = addCounts(emptyCounts(), JSON.parse(value));
+  for (const [name, count] of Object.entries(share)) counts[name] = (counts[name] ?? 0) - count;
+  return [key, JSON.stringify(counts)];
 }
 
 /** Collects the changes to each stored row. */

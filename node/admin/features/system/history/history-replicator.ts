@@ -24,7 +24,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { HistoryPart, Transfer } from './history-part.ts';
 import { isHandedOver, matchesNewest } from './history-status.ts';
 import type { HistorySurvey, Holding, SurveyedGateway, SurveyedHistory } from './history-survey.ts';
-import { type LocalHistory, originSchema } from './local-history.ts';
+import { historySummarySchema, type LocalHistory, originSchema } from './local-history.ts';
 import { chooseHolders } from './placement.ts';
 
 const ABSENCE_MS = MINUTE_MS; // A gateway that only restarts is back before its copies are made elsewhere.
@@ -33,8 +33,14 @@ const SAVE_INTERVAL_MS = 10_000;
 
 const READ = definePeerRequest(
   'history-read',
-  z.object({ part: z.string(), origin: originSchema.nullable(), request: z.unknown() }),
-  z.object({ erasures: z.string().nullable(), response: z.unknown() }),
+  z.object({
+    part: z.string(),
+    origin: originSchema.nullable(),
+    /** The caller's copy, if it reads the gateway's own history. */
+    copy: historySummarySchema.pick({ origin: true, version: true, mark: true }).optional(),
+    request: z.unknown(),
+  }),
+  z.object({ erasures: z.string().nullable(), response: z.unknown(), isEnded: z.boolean().optional() }),
 );
 const HANDOVER = definePeerRequest(HISTORY_HANDOVER, handoverRequestSchema, handoverStateSchema);
 
@@ -50,6 +56,8 @@ export interface ReplicatorPorts {
   readonly removalLock: Lock;
   /** False if the remaining disk space is needed for mail. */
   readonly hasDiskSpace: () => boolean;
+  /** Asks for a restart of `web`. */
+  readonly restart: () => void;
   readonly log: Pick<Log, 'warn'>;
 }
 
@@ -61,15 +69,20 @@ export class HistoryReplicator {
   /** When each gateway last responded, or was first surveyed. */
   readonly #seenAt = new Map<string, number>();
   #served = 0;
+  #restartRequestedAt = Number.NEGATIVE_INFINITY;
 
   constructor(ports: ReplicatorPorts) {
     this.#ports = ports;
   }
 
   get peerHandlers(): PeerHandler[] {
-    const { parts, appliedErasures, survey } = this.#ports;
+    const { local, parts, appliedErasures, survey } = this.#ports;
     return [
-      peerHandler(READ, async ({ part, origin, request }) => {
+      peerHandler(READ, async ({ part, origin, copy, request }) => {
+        if (copy && !local.checkContinues(copy)) {
+          this.#restartIfEnded();
+          return { erasures: null, response: null, isEnded: true };
+        }
         const erasures = appliedErasures();
         const source = parts.get(part);
         if (!source) throw Object.assign(new Error('not understood'), { code: 'malformed' });
@@ -108,6 +121,14 @@ export class HistoryReplicator {
   /** Resolves when the transfers in progress have ended. */
   async idle(): Promise<void> {
     await Promise.all(this.#transfers.values());
+  }
+
+  #restartIfEnded(): void {
+    const { local, log, restart } = this.#ports;
+    if (!local.isEnded || performance.now() - this.#restartRequestedAt < MINUTE_MS) return;
+    this.#restartRequestedAt = performance.now();
+    log.warn('the data folder has gone back to an earlier state; web must restart to begin a new history');
+    restart();
   }
 
   #isAvailable({ node, inventory, isOutdated }: SurveyedGateway): boolean {
@@ -149,7 +170,7 @@ export class HistoryReplicator {
 
   async #pull(source: Holding, signal: AbortSignal): Promise<void> {
     const { local, parts } = this.#ports;
-    const { origin, nodes, version, isComplete, isFinal, restore, endedBy } = source;
+    const { origin, nodes, version, mark, isComplete, isFinal, restore, endedBy } = source;
     const before = local.getCopy(origin);
     const cursors = { ...before.cursors };
     if (nodes.join() !== before.nodes.join() || endedBy?.atMs !== before.endedBy?.atMs)
@@ -170,20 +191,23 @@ export class HistoryReplicator {
       });
     }
     signal.throwIfAborted();
-    local.updateCopy(origin, { cursors, version, isComplete, isFinal });
+    local.updateCopy(origin, { cursors, version, mark, isComplete, isFinal });
   }
 
   #connect(source: Holding, part: string, signal: AbortSignal): Pick<Transfer, 'request' | 'store'> {
-    const { peerProxy, appliedErasures, removalLock, hasDiskSpace } = this.#ports;
+    const { local, peerProxy, appliedErasures, removalLock, hasDiskSpace } = this.#ports;
+    const { version, mark } = local.getCopy(source.origin);
+    const copy = source.isOriginal ? { origin: source.origin, version, mark } : undefined;
     const origin = source.isOriginal ? null : source.origin;
     let sourceErasures: string | null = null;
     return {
       async request(request, schema) {
         signal.throwIfAborted();
         if (!hasDiskSpace()) throw new Error('the disk is nearly full');
-        const params = { part, origin, request };
+        const params = { part, origin, copy, request };
         const result = await sendRequest(peerProxy, source.gateway.node, READ, params, REQUEST_TIMEOUT_MS);
         if (result === null) throw new Error('the source does not respond');
+        if (result.isEnded) throw new Error('the source has gone back to an earlier state');
         sourceErasures = result.erasures;
         return schema.parse(result.response);
       },

@@ -4,19 +4,23 @@
  * A history's version is the time at which its origin last noticed a change. A copy takes on the version that its source
  * had when the transfer began, so equal versions mean equal contents.
  */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { listOrigins, ORIGIN_PATTERN } from '#node/storage/history/copy-layout.ts';
 import {
+  beginHistoryAfterRestore,
   findPreviousHistory,
+  isUnknownMark,
   type OwnHistory,
   readOwnHistory,
   restoreSchema,
   toOrigin,
+  withNewMark,
   writeOwnHistory,
 } from '#node/storage/history/own-history.ts';
 import { JOURNALS } from '#node/storage/trace/journal.ts';
@@ -27,6 +31,8 @@ const summarySchema = z.object({
   /** The node ids that the origin has had, the latest last. */
   nodes: z.array(originSchema).min(1),
   version: z.number(),
+  /** The origin's latest mark (own-history.ts) in this version. */
+  mark: z.number().nullable().default(null),
   /** False during the first transfer, and for the traces that release 0.3.0 has pushed. */
   isComplete: z.boolean(),
   /** The copy was up to date when the origin stopped responding. */
@@ -44,16 +50,22 @@ export const historySummarySchema = summarySchema.extend({
 });
 export type HistorySummary = z.infer<typeof historySummarySchema>;
 
+const COPY_FOLDERS = ['historyCopies', 'reportCountCopies', 'traceReplicaIndexes'] as const;
+
 const copyStateSchema = summarySchema.extend({
   /** Where each transfer continues, by source and part. */
   cursors: z.record(z.string(), z.string()),
   /** When release 0.3.0 last pushed traces to this copy; 0 if never. */
   pushedAtMs: z.number(),
+  /** The folders in which the copy has had data. */
+  folders: z.array(z.enum(COPY_FOLDERS)).default([]),
 });
 export type CopyState = z.infer<typeof copyStateSchema>;
 
 /** Several polls, on a gateway that is busy. */
 const FOLLOWING_MS = 30_000;
+/** A data folder that goes back by less than this may not be noticed. */
+const MARK_INTERVAL_MS = MINUTE_MS;
 
 export interface LocalHistoryPorts {
   readonly layout: Layout;
@@ -73,13 +85,15 @@ export class LocalHistory {
   #own: OwnHistory;
   #fingerprint: string | null = null;
   #version = 0;
+  #markedAt = Number.NEGATIVE_INFINITY;
+  #isEnded = false;
 
   constructor(ports: LocalHistoryPorts) {
     this.#ports = ports;
     this.#own = readOwnHistory(ports.layout);
     for (const origin of listOrigins(ports.layout.historyCopyStates, '.json')) {
       const state = readJsonFile(this.#statePath(origin), copyStateSchema);
-      if (state) this.#copies.set(origin, state);
+      if (state) this.#copies.set(origin, this.#checkFolders(origin, state));
     }
     const previous = findPreviousHistory(this.#own);
     if (previous && !this.#copies.has(previous.origin)) {
@@ -94,24 +108,48 @@ export class LocalHistory {
   own(): HistorySummary | null {
     const { layout, self, isKnownNode, fingerprint } = this.#ports;
     if (!isKnownNode(self())) return null;
-    if (!this.#own.nodes.includes(self())) {
+    if (!this.#own.nodes.includes(self()) && !this.#isEnded) {
       const own = { ...this.#own, nodes: [...this.#own.nodes, self()] };
       writeOwnHistory(layout, own);
       this.#own = own;
     }
     const current = fingerprint();
-    if (current !== this.#fingerprint) this.#version = Math.max(this.#version + 1, Date.now());
+    if (current !== this.#fingerprint) {
+      this.#addMark();
+      this.#version = Math.max(this.#version + 1, Date.now());
+    }
     this.#fingerprint = current;
     return {
       origin: toOrigin(this.#own),
       nodes: this.#own.nodes,
       version: this.#version,
+      mark: this.#own.marks.at(-1) ?? null,
       isComplete: true,
       isFinal: false,
       isFollowing: true,
       restore: this.#own.restores.at(-1) ?? null,
       endedBy: null,
     };
+  }
+
+  /** True once this gateway's own history has ended. The next one begins when `web` restarts. */
+  get isEnded(): boolean {
+    return this.#isEnded;
+  }
+
+  /** Whether this gateway's own history continues the copy. If the copy has more, ends the history, as a restore does. */
+  checkContinues({ origin, version, mark }: Pick<HistorySummary, 'origin' | 'version' | 'mark'>): boolean {
+    if (this.#isEnded || origin !== toOrigin(this.#own)) return false;
+    if (mark === null || !isUnknownMark(this.#own, mark)) return true;
+    const lastCommonMs = this.#own.marks.findLast((own) => own < mark) ?? mark;
+    beginHistoryAfterRestore(
+      this.#ports.layout,
+      this.#ports.self(),
+      Math.min(lastCommonMs, version - 1),
+      version,
+    );
+    this.#isEnded = true;
+    return false;
   }
 
   /** Omits the copies that this data folder has brought from another cluster. */
@@ -121,7 +159,7 @@ export class LocalHistory {
       listOrigins(folder),
     );
     return [...new Set([...this.#copies.keys(), ...pushed])].flatMap((origin) => {
-      const { cursors: _, pushedAtMs: __, ...summary } = this.#copies.get(origin) ?? this.getCopy(origin);
+      const summary = summarySchema.parse(this.#copies.get(origin) ?? this.getCopy(origin));
       const isFollowing = this.isFollowing(origin);
       return summary.nodes.some(isKnownNode) ? [{ ...summary, origin, isFollowing }] : [];
     });
@@ -134,12 +172,14 @@ export class LocalHistory {
       return {
         nodes: [origin],
         version: pushedAtMs,
+        mark: null,
         isComplete: false,
         isFinal: false,
         restore: null,
         endedBy: null,
         cursors: {},
         pushedAtMs,
+        folders: [],
       };
     // The origin was downgraded for a while, and did not log its changes then.
     return state.pushedAtMs === pushedAtMs ? state : { ...state, cursors: {}, pushedAtMs };
@@ -147,9 +187,16 @@ export class LocalHistory {
 
   /** The data that `changes` describes must be on disk. */
   updateCopy(origin: string, changes: Partial<CopyState>): void {
-    const state = { ...this.getCopy(origin), ...changes };
+    const changed = { ...this.getCopy(origin), ...changes };
+    const state = { ...changed, folders: [...new Set([...changed.folders, ...this.#listFolders(origin)])] };
     writeDurable(this.#statePath(origin), JSON.stringify(state));
     this.#copies.set(origin, state);
+  }
+
+  /** Retention has deleted the copy's traces, so they do not count as missing. */
+  noteTracesExpired(origin: string): void {
+    const folders = this.#copies.get(origin)?.folders.filter((name) => name !== 'traceReplicaIndexes');
+    if (folders) this.updateCopy(origin, { folders });
   }
 
   /** The origin's latest node id, and whether that gateway has been restored from a backup since. */
@@ -165,6 +212,30 @@ export class LocalHistory {
 
   isFollowing(origin: string): boolean {
     return performance.now() - (this.#upToDateAt.get(origin) ?? Number.NEGATIVE_INFINITY) < FOLLOWING_MS;
+  }
+
+  #addMark(): void {
+    if (this.#isEnded || performance.now() - this.#markedAt < MARK_INTERVAL_MS) return;
+    this.#markedAt = performance.now();
+    const own = withNewMark(this.#own);
+    try {
+      writeOwnHistory(this.#ports.layout, own);
+      this.#own = own;
+    } catch {
+      // A gateway with a full disk must still offer its history.
+    }
+  }
+
+  #listFolders(origin: string): CopyState['folders'] {
+    return COPY_FOLDERS.filter((name) => existsSync(join(this.#ports.layout[name], origin)));
+  }
+
+  /** An operator may have deleted part of a copy, to free space or because it was damaged. */
+  #checkFolders(origin: string, state: CopyState): CopyState {
+    const present = this.#listFolders(origin);
+    return state.folders.every((name) => present.includes(name))
+      ? state
+      : { ...state, cursors: {}, isComplete: false, folders: present };
   }
 
   #statePath(origin: string): string {

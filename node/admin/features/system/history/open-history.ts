@@ -22,7 +22,7 @@ const POLL_MS = 2 * SECOND_MS; // Bounds what a copy lacks if its origin is lost
 type HistoryDeps = Pick<ServiceDeps, 'layout' | 'settings' | 'models' | 'nowMs' | 'log'> &
   Pick<SurveyPorts, 'gateways' | 'peerProxy'>;
 
-interface HistoryStores extends Pick<ReplicatorPorts, 'appliedErasures' | 'removalLock'> {
+interface HistoryStores extends Pick<ReplicatorPorts, 'appliedErasures' | 'removalLock' | 'restart'> {
   readonly traces: RowStore & { readonly flowRows: RowStore };
   readonly counts: RowStore;
   /** Copies must not bring back records from before these times. */
@@ -92,5 +92,11 @@ export function openHistory(deps: HistoryDeps) {
     };
   }
 
-  return { survey, listCopies, findOwner: (origin: string) => local.findOwner(origin), replicate };
+  return {
+    survey,
+    listCopies,
+    findOwner: (origin: string) => local.findOwner(origin),
+    noteTracesExpired: (origin: string) => local.noteTracesExpired(origin),
+    replicate,
+  };
 }

@@ -88,9 +88,21 @@ async function start(node: string, { site = '', folder = node } = {}) {
     if (query.includes('history-read')) transferredBytes += response.length;
     return response;
   }
-  const deps = { ...stage.parts, layout, models, gateways, peerProxy: { adminRequest } };
+  const settings = structuredClone(stage.parts.settings);
+  const deps = { ...stage.parts, settings, layout, models, gateways, peerProxy: { adminRequest } };
+  let isRestartRequested = false;
+  const restart = () => {
+    isRestartRequested = true;
+  };
   const history = openHistory(deps as never);
-  const traces = await openLocalTraces(layout, deps.log, {} as never, isInternal, history.findOwner);
+  const traces = await openLocalTraces(
+    layout,
+    deps.log,
+    {} as never,
+    isInternal,
+    history.findOwner,
+    history.noteTracesExpired,
+  );
   const tally = await openReportTally(layout, deps.log, { isInternal, timeZone: 'UTC' });
   const removal = {
     ...deps,
@@ -102,13 +114,13 @@ async function start(node: string, { site = '', folder = node } = {}) {
   const reader = { run: (_: string, request: never) => recordJobs(layout).erase(request) };
   const erasure = createLocalErasure({ ...removal, reader } as never);
   await erasure.erase();
-  const settings = structuredClone(deps.settings);
   const retention = createRetention({ ...removal, settings, clock: { uncertainty: () => null } } as never);
   const replication = history.replicate({
     ...removal,
     counts: tally,
     retention,
     appliedErasures: erasure.applied,
+    restart,
   });
   const localReports = createLocalReports(tally, () => null);
   const peerClient = {
@@ -138,7 +150,9 @@ async function start(node: string, { site = '', folder = node } = {}) {
       ];
     },
     layout,
+    settings,
     history,
+    isRestartRequested: () => isRestartRequested,
     erase: erasure.erase,
     serve: createPeerRequestDispatcher([...replication.peerHandlers, ...reportHandlers(localReports)]),
     async poll(): Promise<void> {
@@ -337,6 +351,9 @@ it('expires the copy of a former gateway, except its counts', async () => {
   await b.expire(2);
   assert.deepEqual([await b.recordedSenders(), await filesContaining(b.layout.root, MARKER)], [[], []]);
   assert.equal(await b.countEncrypted(), 1);
+  await b.stop();
+  const { histories } = await (await start('b')).history.survey();
+  assert.equal(histories.find(({ origin }) => origin === 'a')?.holdings[0]?.isComplete, true);
 });
 
 it('counts a removed gateway once when it joins again with its data folder', async () => {
@@ -443,4 +460,67 @@ it('hands on the traces that release 0.3.0 pushed, but not those of another clus
   await a.leave();
   rmSync(a.layout.root, { recursive: true });
   assert.deepEqual(await b.find(), [pushed]);
+});
+
+it('keeps what a gateway recorded after the snapshot to which its machine is reverted', async () => {
+  const b = await start('b');
+  const original = await start('a');
+  await original.deliver('before', Date.now() - 5 * HOUR_MS);
+  await pollAll();
+  await original.stop();
+  const { root } = stage.parts.layout;
+  cpSync(original.layout.root, join(root, 'snapshot'), { recursive: true });
+  const restarted = await start('a');
+  await restarted.deliver('later', Date.now());
+  await restarted.deliver('last', Date.now());
+  await pollAll();
+  assert.equal(restarted.isRestartRequested(), false);
+  await restarted.stop();
+
+  const reverted = await start('a', { folder: 'snapshot' });
+  await reverted.deliver('before-it-is-noticed', Date.now());
+  await pollAll();
+  assert.equal(reverted.isRestartRequested(), true);
+  await reverted.stop();
+  const a = await start('a', { folder: 'snapshot' });
+  await pollAll();
+  await pollAll();
+  for (const gateway of [a, b]) assert.equal(await gateway.countEncrypted(), 4);
+  assert.deepEqual(
+    [describeHistory(await b.history.survey()).isUpToDate, a.isRestartRequested()],
+    [true, false],
+  );
+  await b.leave();
+  assert.deepEqual((await a.countEverywhere()).slice(0, 2), [4, 4]);
+  assert.ok((await a.recordedSenders()).includes('last'));
+});
+
+it('has no copy while its disk is full, and catches up afterwards', async () => {
+  const a = await start('a');
+  const b = await start('b');
+  await a.deliver('anna');
+  const { freeBytesMin } = b.settings.receive;
+  Object.assign(b.settings.receive, { freeBytesMin: Number.MAX_SAFE_INTEGER });
+  await pollAll();
+  assert.deepEqual(await a.holders(), ['a: a', 'b: a b']);
+  Object.assign(b.settings.receive, { freeBytesMin });
+  await pollAll();
+  await a.leave();
+  assert.deepEqual(await b.countEverywhere(), [1, 1, 1, 1]);
+});
+
+it('copies a history again if part of its copy was deleted', async () => {
+  const a = await start('a');
+  await a.deliver('anna', Date.now() - 5 * HOUR_MS);
+  let b = await start('b');
+  await b.poll();
+  for (const folder of ['historyCopies', 'reportCountCopies', 'traceReplicaIndexes'] as const) {
+    await b.stop();
+    rmSync(b.layout[folder], { recursive: true });
+    b = await start('b');
+    assert.equal((await a.holders())[0], 'a: a', folder);
+    await b.poll();
+  }
+  await a.leave();
+  assert.deepEqual([await b.countEverywhere(), await b.recordedSenders()], [[1, 1, 1, 1], ['anna']]);
 });
