@@ -149,11 +149,10 @@ function decideCrash(own: Observation, survey: Survey): Decision | null {
     crash === simultaneous.find(({ gateway }) => gateway === crash.gateway);
   const group = [own, ...simultaneous.filter(isFirstOfGateway)];
   const lastMs = Math.max(...group.map(({ sinceMs }) => sinceMs));
-  const wasDown = (name: string): boolean =>
-    observations.some(
-      (item) =>
-        isGatewayDown(item) && item.gateway === name && item.sinceMs <= lastMs && lastMs <= endTime(item),
-    );
+  const downtimes = observations.filter(
+    (item) => isGatewayDown(item) && item.sinceMs <= lastMs && lastMs <= endTime(item),
+  );
+  const wasDown = (name: string): boolean => downtimes.some(({ gateway }) => gateway === name);
   const wasNotified = (crash: Observation): boolean =>
     observations.some(
       (item) =>
@@ -165,8 +164,11 @@ function decideCrash(own: Observation, survey: Survey): Decision | null {
   return decideOnce(own, group, () => {
     const names = listNames(group.map(({ gateway }) => gateway));
     const isSilent = group.every(wasNotified);
-    if (gateways.length > 1 && gateways.every(wasDown))
-      return toFinding(group, ['red', 'cluster-outage', { names }], isSilent);
+    if (gateways.length > 1 && gateways.every(wasDown)) {
+      const outage = toFinding(group, ['red', 'cluster-outage', { names }], isSilent);
+      // It lasts from the last failure until the first gateway is back, which need not be one that crashed.
+      return { ...outage, sinceMs: lastMs, endedAtMs: Math.min(outage.endedAtMs, ...downtimes.map(endTime)) };
+    }
     const hasSurvivor = gateways.some((name) => !silent.includes(name) && !wasDown(name));
     const facts = { names, ...describeEffects(group, survey) };
     return toFinding(group, [hasSurvivor ? 'amber' : 'red', 'gateway-crashed', facts], isSilent);

@@ -93,6 +93,10 @@ async function simulate(t: TestContext, names = ['a', 'b']) {
       alert: (code: string, facts: Record<string, string>): void =>
         gateway.tracker.noteSentAlerts([{ code, facts, sinceMs: nowMs() }]),
       history: (): string[] => gateway.tracker.history().map(({ key }) => key),
+      secondsOf: (key: string): number[] =>
+        gateway.tracker
+          .history()
+          .flatMap((item) => (item.key === key ? (item.endedAtMs - item.sinceMs) / 1000 : [])),
     };
     gateway.down('stop');
     gateway.up();
@@ -165,6 +169,29 @@ it('reports an outage of the whole cluster once, whichever gateway starts first'
     await pass(300);
   }
   assert.deepEqual(sent, ['red cluster-outage a, b', 'red cluster-outage a, b']);
+});
+
+it('dates an outage of the whole cluster from the last failure to the first return', async (t) => {
+  const { pass, a, b } = await simulate(t);
+  b.down('stop');
+  await pass(60);
+  a.down('crash');
+  await pass(50);
+  b.up();
+  await pass(280);
+  a.up();
+  await pass(300);
+  assert.deepEqual(a.secondsOf('cluster-outage a'), [50]);
+
+  b.down('crash');
+  await pass(10);
+  a.down('crash');
+  await pass(30);
+  a.up();
+  await pass(60);
+  b.up();
+  await pass(300);
+  assert.deepEqual(a.secondsOf('cluster-outage a, b'), [30]);
 });
 
 it('reports each lost link once, and a move of the address that nothing explains', async (t) => {
