@@ -72,7 +72,7 @@ export const commands: Commands = {
           alert: (a) => a.code,
           '': (a) => a.sentence,
         },
-        'No alerts have been raised.',
+        'No alerts have been raised. A new problem is listed here after a delay; see the current ones with: sealgate status',
       ),
     ),
   }),

@@ -509,7 +509,7 @@ it('emails each month once, late if need be, and waits a while for a missing gat
   const [email, ...more] = await run();
   assert.deepEqual(more, []);
   assert.match(email!.text, /To: <?boss@example\.org/);
-  assert.match(email!.text, /gw-2 is not responding/);
+  assert.match(email!.text, /gw-2 is not responding.*its\s+messages\s+since\s+\d{4}-\d\d-\d\d\s/s);
   assert.match(email!.text, /unencrypted mail:\r\n {2}a\.example: 1/);
   assert.ok(email!.text.includes(`filename="encryption-report-${MONTH}-incomplete.csv"`));
   assert.deepEqual([(await run()).length, (await run()).length], [1, 0]);
