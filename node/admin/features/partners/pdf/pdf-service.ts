@@ -33,6 +33,7 @@ import {
   lacksMajority,
   type OfflineActionDeps,
   performOrJournal,
+  requireMajority,
 } from '#node/admin/server/api/offline-actions.ts';
 import {
   type AbsenceCheck,
@@ -177,6 +178,8 @@ export function pdfService(deps: OfflineActionDeps & OfflineViewDeps) {
     },
     /** The next PDF creates a new password. */
     async reset(addresses: PairAddresses, actor: Actor) {
+      // The log lacks a password that was made offline, and would deny that it exists.
+      await requireMajority(deps, 'offline.pdfReset');
       const { sender, recipient } = await requirePair(addresses);
       const command = { type: 'VoidPdfPassword', by: 'operator' } as const;
       await perform(deps, pdfPairDecider, pdfPairStream(sender, recipient), command, actor);
