@@ -77,8 +77,8 @@ function AlertHistory() {
   const query = useQuery(trpc.alarms.history.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
   const stateLabel = ({ endedAtMs, severity, isIncident }: PastAlert): string =>
     isIncident ? t('alarms.state.incident') : t(`alarms.state.${endedAtMs === null ? severity : 'ended'}`);
-  const stateTone = ({ endedAtMs, severity }: PastAlert): Tone => {
-    if (endedAtMs !== null) return 'none';
+  const stateTone = ({ endedAtMs, severity, isIncident }: PastAlert): Tone => {
+    if (endedAtMs !== null && !isIncident) return 'none';
     return severity === 'red' ? 'bad' : 'warn';
   };
   const alertKey = (row: PastAlert): string => `${row.sinceMs} ${row.code} ${row.sentence}`;
