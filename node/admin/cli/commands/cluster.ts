@@ -275,7 +275,9 @@ const formatMegabytes = (bytes: number): string => (bytes / 1024 / 1024).toFixed
 function formatStatus(status: Status, alerts: Output<'status.overview'>['alarms']): Lines {
   const isDiskFull = alerts.some(({ code }) => code === 'spool-nearly-full');
   const changes = isDiskFull ? 'changes may fail here: the disk is full' : 'changes can be made';
-  const { members, external, room: storage, departure, replacement } = status;
+  const { members, external, room: storage, departure, replacement, reason } = status;
+  const isReasonInAlert = alerts.some(({ sentence }) => sentence.includes(reason));
+  const progress = status.progress.filter((step) => step !== reason);
   return [
     `cluster ${status.clusterId}, generation ${status.generation}`,
     table(members, {
@@ -290,12 +292,12 @@ function formatStatus(status: Status, alerts: Output<'status.overview'>['alarms'
       '': (m) => (m.spoolOwner === m.node ? '' : `mail taken over by ${m.spoolOwner}`),
     }),
     external !== '' && `database: ${external}`,
-    status.writable ? changes : `no changes can be made: ${status.reason}`,
+    status.writable ? changes : `no changes can be made${isReasonInAlert ? '' : `: ${reason}`}`,
     storage &&
       `etcd holds the events after ${storage.floor} up to ${storage.head}: ${formatMegabytes(storage.bytes)} MB of ${formatMegabytes(storage.quotaBytes)} MB`,
     departure && describeDeparture(departure),
     indent('   ', status.switchover && describeSwitchover(status.switchover)),
-    indent('   ', [replacement && describeReplacement(replacement), status.progress]),
+    indent('   ', [replacement && describeReplacement(replacement), progress]),
     formatAlertLines(alerts),
     indent('!  ', status.warnings),
     indent('   ', status.advice),

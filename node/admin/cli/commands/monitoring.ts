@@ -45,7 +45,10 @@ export const commands: Commands = {
         copies?.duplicates.ids.map(
           (id, i) => `twice  ${id}${i < copies.duplicates.confirmed ? '' : ' (not confirmed)'}`,
         ),
-        otherGateways?.map((row) => `others ${describeOtherGateway('status', row)}`),
+        // The others reject the requests of a removed gateway, also when they are up.
+        status.cluster?.condition === 'superseded'
+          ? 'others not available here, because this gateway is no longer a member: run sealgate status on them'
+          : otherGateways?.map((row) => `others ${describeOtherGateway('status', row)}`),
         status.limits.map(
           ({ name, value, inSettings }) =>
             `limit  ${name}: ${formatLimit(value)}, set in the event log (sealgate.yaml: ${formatLimit(inSettings)})`,
