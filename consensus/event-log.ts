@@ -142,3 +142,10 @@ export class LogError extends Error {
 export const PAYLOAD_BYTES_MAX = 1024 * 1024; // Must fit one etcd transaction (1.5 MiB). A PKCS#12 chain is below 64 KiB.
 export const BATCH_EVENTS_MAX = 100; // etcd allows 128 operations in one transaction.
 export const BATCH_BYTES_MAX = 8 * 1024 * 1024; // Total payload of one batch. Well below the frame limit for calls to the ledger.
+
+export const QUORUM_NOT_REACHED = 'the quorum was not reached yet';
+export const formatNoQuorum = (cause: string): string => `no quorum: ${cause}`;
+
+/** The code `no-quorum` also covers other reasons to try again later, such as a pending upgrade. */
+export const isMajorityMissing = (reason: string): boolean =>
+  reason === QUORUM_NOT_REACHED || reason.startsWith(formatNoQuorum(''));

@@ -8,7 +8,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { LogClock } from '../checkpoints.ts';
-import type { Head, WriteBlocker } from '../event-log.ts';
+import { formatNoQuorum, type Head, QUORUM_NOT_REACHED, type WriteBlocker } from '../event-log.ts';
 import { type KeyValue, type KeyValueQuorum, QuorumError } from '../key-value-quorum.ts';
 import { decodeHead, decodeMeta, FLOOR, HEAD, META } from './quorum-keys.ts';
 
@@ -34,7 +34,7 @@ export class QuorumView {
   #floorRevision = 0n;
   #tamperReason = '';
   #fencedReason: string | null = null;
-  #noQuorumReason = 'the quorum was not reached yet';
+  #noQuorumReason = QUORUM_NOT_REACHED;
   /** When the quorum was last healthy. */
   #healthyAtMs: number;
 
@@ -112,7 +112,7 @@ export class QuorumView {
     } catch (error) {
       if (!(error instanceof QuorumError)) throw error;
       if (error.code === 'fenced') this.#fence(error.message);
-      else this.#noQuorumReason = `no quorum: ${error.message}`;
+      else this.#noQuorumReason = formatNoQuorum(error.message);
       return null;
     }
   }

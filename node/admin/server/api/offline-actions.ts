@@ -1,4 +1,5 @@
 /** What operators can and cannot do without a majority (docs/development/adr/0026-offline-operation.md). */
+import { isMajorityMissing } from '#consensus/event-log.ts';
 import type { Decider } from '#domain/kernel/decider.ts';
 import type { OfflineActionCalls } from '#node/mail/protect/offline/action-calls.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -44,6 +45,7 @@ export async function requireRecording({ ledger, nowMs }: ServiceDeps): Promise<
     if (active) return 'journal';
     if (untilMs === null) throw new AdminRefusal('not-writable', 'offline.off');
     if (untilMs <= nowMs()) throw new AdminRefusal('not-writable', 'offline.ended');
+    if (isMajorityMissing(reason)) throw new AdminRefusal('not-writable', 'offline.noMajority');
   }
   throw new AdminRefusal('not-writable', 'general.notWritable', { detail: reason });
 }

@@ -3,6 +3,7 @@
  * a pure function that turns a command and a stream's state into events, or refuses the command.
  */
 
+import { isMajorityMissing } from '#consensus/event-log.ts';
 import type { Decider } from '#domain/kernel/decider.ts';
 import type { Setting } from '#domain/kernel/setting.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -174,7 +175,9 @@ function toKnownRefusal(error: Error & { code?: string }): Error {
     case 'log-damaged':
     case 'quota-full':
     case 'fenced':
-      return new AdminRefusal('not-writable', 'general.notWritable', { detail: error.message });
+      return isMajorityMissing(error.message)
+        ? new AdminRefusal('not-writable', 'offline.noMajority')
+        : new AdminRefusal('not-writable', 'general.notWritable', { detail: error.message });
     case 'wrong-password':
       return new AdminRefusal('wrong-password', 'input.wrongFilePassword');
     case 'malformed':

@@ -123,8 +123,10 @@ export function pdfService(deps: OfflineActionDeps & OfflineViewDeps) {
   ): Promise<PairAddresses> {
     const { sender, recipient } = normalisePair(addresses);
     if (isKnown(pdf.getPair(sender, recipient))) return { sender, recipient };
-    const pair = (await withOfflineChanges(deps)).pdf.getPair(sender, recipient);
+    const view = await loadView();
+    const pair = view.pdf.getPair(sender, recipient);
     if (!isKnown(pair)) {
+      if (pair.version === 0) rejectMissingSender(view, { sender, recipient });
       await requireCompleteView(deps, { confirmAbsence: true });
       throw pair.version > 0 ? refusal('no-password') : new AdminRefusal('unknown', 'pdf.noPairPassword');
     }
@@ -156,7 +158,10 @@ export function pdfService(deps: OfflineActionDeps & OfflineViewDeps) {
         (candidate) => candidate.sender === sender && candidate.recipient === recipient,
       );
       if (pair) return toDetail(view, pair);
-      await requireCompleteView(deps, request);
+      await requireCompleteView(deps, request).catch((error: Error) => {
+        rejectMissingSender(view, { sender, recipient });
+        throw error;
+      });
       return null;
     },
     /** Reveals the password after recording the access and its reason. */
@@ -242,6 +247,15 @@ export function pdfService(deps: OfflineActionDeps & OfflineViewDeps) {
       await perform(deps, templateDecider, templateStream(domain), { type: 'RemovePdfTemplate' }, actor);
     },
   };
+}
+
+/** For a pair that was not found. Throws if no sender was given, and the recipient's passwords each belong to one. */
+function rejectMissingSender(view: PairsView, { sender, recipient }: PairAddresses): void {
+  if (
+    isAnySender(sender) &&
+    listPairs(view).some((pair) => pair.recipient === recipient && !isAnySender(pair.sender))
+  )
+    throw new AdminRefusal('unknown', 'pdf.senderNeeded');
 }
 
 function parseTemplateDomain({ models }: ServiceDeps, text: string): string {

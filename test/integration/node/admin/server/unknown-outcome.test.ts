@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { it } from 'node:test';
-import { LogError, type LogErrorCode } from '#consensus/event-log.ts';
+import { formatNoQuorum, LogError, type LogErrorCode } from '#consensus/event-log.ts';
 import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
@@ -23,6 +23,15 @@ it('says so after a failed sync, although the repeated append is refused for cer
   await assert.rejects(appendFailingWith('unresolved', 'log-damaged'), unknown);
   await assert.rejects(appendFailingWith('unresolved'), unknown);
   await assert.rejects(appendFailingWith('log-damaged'), { message: /^Changes cannot be saved/ });
+});
+
+it('gives the next step if there is no majority, and any other cause as it is', () => {
+  const refuse = (reason: string) => () => throwRefusal(new LogError('no-quorum', reason));
+  assert.throws(refuse(formatNoQuorum('connection refused')), {
+    code: 'not-writable',
+    message: /no majority, so this change has to wait\. Start the missing gateway/,
+  });
+  assert.throws(refuse('upgrade all gateways first'), { message: /: upgrade all gateways first$/ });
 });
 
 it('says so if the gateway stops after it has received a change', async (t) => {

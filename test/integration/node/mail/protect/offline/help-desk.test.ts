@@ -241,6 +241,16 @@ describe('PDF passwords without a majority', () => {
   });
 });
 
+describe('a PDF command without a sender', () => {
+  it('asks for the sender instead of blaming the unreachable gateway', async () => {
+    const recipient = 'no-sender@clients.example';
+    await on.pdf('voter', recipient);
+    await cut();
+    await assert.rejects(pdf('standby').unlock({ sender: '*', recipient }, by()), /Specify the sender/);
+    await heal();
+  });
+});
+
 describe('waiting messages without a majority', () => {
   it('are deleted on the other side too, and others stay', async () => {
     const deleted = quarantine(['voter', 'standby']);
