@@ -3,9 +3,9 @@
  *
  * During a partition, both sides can have a message. One that was deleted or bounced offline on another gateway is
  * therefore removed here too. If it has already been delivered here, only this gateway's traces show that conflict.
+ * The same applies to the deletions and bounces in a merge of diverged events.
  */
 import { randomUUID } from 'node:crypto';
-import { formatOfflineReason } from '#domain/cluster/offline-changes.ts';
 import { MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import { ROWS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
@@ -58,8 +58,7 @@ export function watchOfflineConflicts(deps: ConflictDeps): OfflineConflicts {
       const followUp = followUps.get(merge.position) ?? (await beginFollowUp(merge));
       followUps.set(merge.position, followUp);
       if (nowMs() > followUp.untilMs) continue;
-      const reason = formatOfflineReason(merge.gateway, '');
-      const actor = { actor: 'system', reason, requestId: randomUUID(), atMs: nowMs() };
+      const actor = { actor: 'system', reason: merge.origin, requestId: randomUUID(), atMs: nowMs() };
       await queue.applyRemovals(followUp.removals, actor);
       followUp.deliveredIds = await findDelivered(traces, followUp.removals);
     }

@@ -12,6 +12,7 @@ export const MERGE_KINDS = [
   'certificate',
   'revocation',
   'erasure',
+  'message-removal',
 ] as const;
 export type MergeKind = (typeof MERGE_KINDS)[number];
 

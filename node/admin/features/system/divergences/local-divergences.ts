@@ -41,6 +41,7 @@ import { createMergeContext, type LocalDivergence, type MergeItem } from './merg
 import { repeatErasures } from './merge-erasures.ts';
 import { planPdfPasswords, planWebmailAccounts } from './merge-passwords.ts';
 import { planPrivateKeys } from './merge-private-keys.ts';
+import { planRemovals } from './merge-removals.ts';
 import { planRevocations } from './merge-revocations.ts';
 import { redactDivergedEvents } from './redact-diverged.ts';
 
@@ -97,7 +98,7 @@ async function planItems(deps: EraseDeps, divergence: LocalDivergence, actor: Ac
     ...(await planPdfPasswords(context)),
     ...(await planWebmailAccounts(context)),
   ];
-  return [...items, ...(await planRevocations(context, items))];
+  return [...items, ...(await planRevocations(context, items)), ...(await planRemovals(context))];
 }
 
 const wasMerged = async ({ ledger }: EraseDeps, id: string): Promise<boolean> =>

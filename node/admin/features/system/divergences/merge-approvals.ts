@@ -18,6 +18,7 @@ const ACTIONS: Readonly<Record<MergeKind, ConfigurableAction>> = {
   certificate: 'change-keys',
   revocation: 'recover-cluster',
   erasure: 'erase-person',
+  'message-removal': 'recover-cluster',
 };
 
 /** Requests all missing approvals at once, and uses none until all have been given. */

@@ -1,5 +1,6 @@
 /** Removes erased addresses from diverged events, with their keys and passwords. Pure. */
 import { canonicalJson, parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
+import { REMOVAL_KINDS } from '#domain/mail/message-actions.ts';
 import { ACCOUNT_OPENED, PASSWORD_RESET } from '#domain/partners/webmail/webmail-account.ts';
 import { mapStrings, replaceAddresses, someString } from '#domain/users/erasure/mentions.ts';
 import {
@@ -21,6 +22,9 @@ const KEPT_FIELDS: Readonly<Record<string, readonly string[]>> = {
   CertificateRevoked: ['reason'],
   KeyRevoked: ['reason'],
   [ACCOUNT_OPENED]: ['address', 'name', 'suffix'],
+  ...Object.fromEntries(
+    [...REMOVAL_KINDS, 'HeldMailReleased'].map((kind) => [kind, ['part', 'sender', 'recipients']]),
+  ),
 };
 
 /** Returns null if nothing has to be removed. */

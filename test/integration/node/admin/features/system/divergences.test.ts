@@ -5,7 +5,7 @@
  * @story
  */
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { createMessage, decrypt, decryptKey, encrypt, readKey, readMessage, readPrivateKey } from 'openpgp';
@@ -16,6 +16,7 @@ import {
   approvalPolicyDecider,
 } from '#domain/admin/approvals/approval-policy.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
+import { messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
 import { currentPassword, pdfPairStream, replyPasswords } from '#domain/partners/pdf/pdf-pair.ts';
 import { pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { currentAccount } from '#domain/partners/webmail/address-accounts.ts';
@@ -23,6 +24,8 @@ import { webmailAccountStream } from '#domain/partners/webmail/webmail-account.t
 import { revokedEntries } from '#domain/pki/certificates/certificate-authority.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { createOperatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import { createLocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
+import { watchOfflineConflicts } from '#node/admin/features/mail/queue/offline-conflicts.ts';
 import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-openpgp.ts';
 import { divergencesService } from '#node/admin/features/system/divergences/divergences-service.ts';
 import { createDivergenceCleaner } from '#node/admin/features/system/divergences/local-divergences.ts';
@@ -44,6 +47,13 @@ import { listDecryptionCertificates, listDecryptionOpenPgpKeys } from '#node/pki
 import { createPdfKeysClient } from '#node/pki/keys/client.ts';
 import { toNewEvent } from '#node/storage/ledger/execute.ts';
 import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
+import {
+  buildQuarantineId,
+  isBeingReleased,
+  quarantineFilePath,
+  writeSidecar,
+} from '#node/storage/spool/quarantine-folder.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 
 const SENDER = 'alice@example.org';
@@ -143,6 +153,39 @@ async function rejoin(): Promise<void> {
   await awaitReadModels(current.deps);
 }
 
+const OTTO = client('otto');
+const holdIdOf = (name: string): string => buildQuarantineId(made[name]!, [OTTO]);
+
+/** The old side acts on a message that the current side has in its quarantine, unless it has delivered it. */
+async function actOnMessage(name: string, types: readonly string[], sender = SENDER): Promise<void> {
+  const spoolId = newSpoolId('voter', 1, Date.now());
+  made[name] = spoolId;
+  const holdId = holdIdOf(name);
+  for (const type of types) {
+    const action = { type, part: holdId, sender, recipients: [OTTO], pastRule: null, at: 1 };
+    await perform(
+      old.deps,
+      messageActionsDecider,
+      messageStream(spoolId),
+      { type: 'RecordAction', action },
+      old.by(),
+    );
+  }
+  if (name === 'delivered') return;
+  const { layout } = current.deps;
+  mkdirSync(layout.spoolQuarantine, { recursive: true });
+  writeFileSync(quarantineFilePath(layout, holdId), '');
+  const details = {
+    sender: SENDER,
+    recipients: [OTTO],
+    sizeBytes: 0,
+    reason: 'review',
+    rule: 'review',
+    heldAtMs: 1,
+  };
+  writeSidecar(layout, { v: 1, holdId, spoolId, ...details });
+}
+
 const preserved = (): string => readFileSync(join(current.deps.layout.diverged, `${id}.json`), 'utf8');
 const merge = () => service.merge({ id }, current.by());
 const countOf = (counts: readonly { kind: string; count: number }[], kind: string): number =>
@@ -210,6 +253,10 @@ before(async () => {
   await current.erase(user('erased-here'));
   made.currentPdf = await current.pdf(client('both'));
   await current.webmail(client('both'));
+  for (const name of ['deleted', 'delivered']) await actOnMessage(name, ['HeldMailDropped']);
+  await actOnMessage('erased sender', ['HeldMailDropped'], user('erased-here'));
+  await actOnMessage('bounced', ['HeldMailReturned']);
+  await actOnMessage('released', ['HeldMailReturned', 'HeldMailReleased']);
   await rejoin();
 });
 after(async () => {
@@ -293,6 +340,27 @@ describe('the merge', () => {
     assert.deepEqual(
       (await current.deps.ledger.read(head + 1n, 100)).map(({ kind }) => kind),
       ['DivergenceMerged'],
+    );
+  });
+
+  it('removes the messages that were deleted or bounced there, and reports the delivered ones', async () => {
+    const decided = { recipients: [{ recipient: OTTO, copies: [{ queueId: 'q', deliverTo: OTTO }] }] };
+    const sent = [{ event: 'delivered', queueId: 'q', recipients: [OTTO] }];
+    const mails = [{ spoolId: made.delivered, parts: { decided, sent } }];
+    const traces = { handleQuery: async () => ({ sources: [{ of: null, mails }] }) };
+    const queue = createLocalQueue({ ...current.deps, quarantine: {}, journal: { write() {} }, traces });
+    const followUp = watchOfflineConflicts({ ...current.deps, queue, traces });
+    await followUp.job.run(new AbortController().signal);
+    const waiting = queue.listQuarantined().map(({ holdId }) => holdId);
+    const isWaiting = (name: string): boolean => waiting.includes(holdIdOf(name));
+    assert.deepEqual(['deleted', 'erased sender', 'released'].map(isWaiting), [false, false, true]);
+    assert.deepEqual(
+      ['bounced', 'released'].map((name) => isBeingReleased(current.deps.layout, holdIdOf(name))),
+      [true, false],
+    );
+    assert.deepEqual(
+      followUp.alerts().map(({ code, facts }) => [code, facts.gateway, facts.ids]),
+      [['removed-but-delivered', id, made.delivered]],
     );
   });
 
