@@ -157,6 +157,7 @@ describe('the help desk behind a cut line', () => {
     const gone = await acceptMessage(standby, 'gone', [`gone@${OURS}`]);
     await untilTwoCopies([voter, standby], [waiting, gone], WITHIN_MS, () => cluster.output());
     wires.isolate(standby.folder);
+    await cluster.settled(standby, ({ writable }) => !writable);
     await eventually(async () => (await queued(voter)).length === 2);
     for (const { queueId } of await queued(standby)) await succeeds(onStandby('queue', 'delete', queueId));
     deferred = /^RCPT.*waiting/;
@@ -165,7 +166,7 @@ describe('the help desk behind a cut line', () => {
     const unknown = { sender: alice, recipient: 'other@clients.example' };
     assert.equal(await voter.admin.query('pdf.pair', unknown), null);
     const history = await cli(voter.settingsFile, 'pdf', 'history', unknown.recipient, '--sender', alice);
-    assert.match(history.err, /unreachable: gw-2/);
+    assert.match(history.error, /unreachable: gw-2/);
 
     wires.heal();
     await eventually(() => findOwners([voter, standby], waiting).length === 0);

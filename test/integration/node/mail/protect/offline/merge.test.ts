@@ -204,7 +204,11 @@ describe('PDF passwords made offline', () => {
     await on.pdf('standby', recipient);
     await pair.heal(2); // The data key and the password.
     await pair.cut();
-    assert.equal((await pair.voter.ledger.readStream(`pdf-pair/${SENDER}/${recipient}`)).length, 2);
+    const events = await pair.voter.ledger.readStream(`pdf-pair/${SENDER}/${recipient}`);
+    assert.deepEqual(
+      events.map(({ kind }) => kind),
+      ['PdfPasswordSet', 'PdfPasswordSet', 'PdfNoticeAsked'],
+    );
     const pdf = await on.pdf('standby', recipient);
     await heal();
     assert.equal(await on.signIn('voter', recipient, pdf, pdf.text), 'authenticated');
