@@ -75,6 +75,14 @@ export function loseEveryGateway(sites: readonly string[]): void {
   /** Waits for what an operator would: no gateway has anything that exists only there. */
   async function isSafe(): Promise<void> {
     const servers = members.map(({ name }) => `built-in-${name}`);
+    // A gateway restarts its processes when it applies shared settings.
+    await eventually(async () => {
+      const comparison = await members[0]!.gateway.admin.query('settings.compare');
+      assert.ok(
+        comparison.gateways.every(({ state }) => state === 'applied'),
+        JSON.stringify(comparison),
+      );
+    });
     for (const gateway of gateways()) {
       await cluster.settled(
         gateway,
