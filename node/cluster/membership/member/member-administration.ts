@@ -76,10 +76,12 @@ export function createMemberAdministration(ports: MemberAdministrationPorts): Cl
  * Rejects with ClusterError or the log's errors.
  */
 async function removeMember(
-  { ledger, cluster, client }: MemberAdministrationPorts,
+  { ledger, cluster, client, gateways }: MemberAdministrationPorts,
   { member: idOrName, toPair, force }: RemoveRequest,
   meta: CommandMeta,
 ): Promise<void> {
+  // A removal reopens the log, which can drop the response. The caller then repeats its request.
+  if (gateways.cluster.status === 'formed' && gateways.cluster.removed.includes(idOrName)) return;
   const { members, self } = await cluster.view();
   const member = members.find(({ node, name }) => node === idOrName || name === idOrName);
   if (!member) throw clusterRefusalError('unknown-member');
