@@ -61,7 +61,7 @@ export function createFlowQuery(range: FlowRange, nowMs: number, utcOffsetMinute
 }
 
 /** Merges the counts of several hours or gateways. */
-export function mergeStep(parts: readonly (FlowStep | undefined)[]): FlowStep {
+function mergeStep(parts: readonly (FlowStep | undefined)[]): FlowStep {
   const counts: FlowCounts = {};
   let queueAgeMs: number | null = null;
   for (const part of parts) {
