@@ -25,6 +25,7 @@ import {
   formatDate,
   formatTime,
   type Lines,
+  shortId,
   singleLines,
   table,
   writePrivate,
@@ -47,9 +48,6 @@ type Row = Output<'certificates.list'>['rows'][number];
 
 const FULL_ID = /^(smime\/[0-9a-f]{64}|openpgp\/[0-9a-f]{40,64})$/;
 const SEARCH_ROWS = 200; // How many search results are examined to resolve an abbreviated ID.
-
-/** `smime/` or `openpgp/`, and at least 16 hex digits. */
-export const shortId = (id: string): string => id.slice(0, 24);
 
 /** Expands an abbreviated ID, as tables show it. */
 export async function resolveId(api: Api, abbreviated: string): Promise<string> {

@@ -13,7 +13,6 @@ import {
 } from '../core/command.ts';
 import { EVENT_COLUMNS, indent, type Lines, plural, table } from '../core/output.ts';
 import { ALL_HINT, fetchPages, listOptions, printRows } from '../core/paging.ts';
-import { formatSubject } from './audit.ts';
 
 type Divergence = Output<'divergences.list'>[number];
 type Contents = NonNullable<Divergence['contents']>;
@@ -64,6 +63,7 @@ export const divergedCommands: Commands = {
       const { rows, total } = await fetchPages(input, (page) =>
         api.divergences.events.query({ ...page, id }),
       );
+      const { formatSubject } = await import('./audit.ts');
       const { actor, reason, ...columns } = EVENT_COLUMNS;
       const lines = table(rows, {
         ...columns,

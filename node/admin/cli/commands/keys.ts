@@ -14,9 +14,9 @@ import {
   requireOption,
   UsageError,
 } from '../core/command.ts';
-import { formatDate, formatTime, plural, printable, table, writePrivate } from '../core/output.ts';
+import { formatDate, formatTime, plural, printable, shortId, table, writePrivate } from '../core/output.ts';
 import { outputFile, passwordFile, technology } from '../core/values.ts';
-import { changeCertificate, listCertificates, shortId } from './certs.ts';
+import { changeCertificate, listCertificates } from './certs.ts';
 
 type RecoverableKey = Output<'certificates.recoverable'>[number];
 

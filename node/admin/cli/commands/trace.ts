@@ -29,10 +29,9 @@ import {
   UsageError,
   type ValueType,
 } from '../core/command.ts';
-import { flatten, formatTime, indent, type Lines, printable, table } from '../core/output.ts';
+import { flatten, formatTime, indent, type Lines, printable, shortId, table } from '../core/output.ts';
 import { ALL_HINT, followCursor, listOptions, printRows, sortOrder } from '../core/paging.ts';
 import { oneOf, orEmpty, timeOrAge } from '../core/values.ts';
-import { shortId } from './certs.ts';
 import { formatRuleEvaluation } from './policy-explain.ts';
 
 type Trace = NonNullable<Output<'mails.get'>['mail']>;

@@ -102,3 +102,6 @@ export const sampleLines = <Item>(
   first.map((item) => `${label}  ${format(item)}`),
   count > first.length && `${label}  and ${count - first.length} more`,
 ];
+
+/** `smime/` or `openpgp/`, and at least 16 hex digits. */
+export const shortId = (id: string): string => id.slice(0, 24);
