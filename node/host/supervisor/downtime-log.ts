@@ -16,7 +16,7 @@ import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { readJsonFile, readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 
-const TOUCH_INTERVAL_MS = 2000;
+const TOUCH_INTERVAL_MS = 10_000; // A crash is dated this much early at most. An idle gateway writes nothing else.
 const START_MS_MAX = 60_000; // As long as the supervisor waits for a process.
 const ENTRIES_MAX = 100; // `web` reads them every second.
 

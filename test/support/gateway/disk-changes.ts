@@ -2,7 +2,7 @@
  * Changes in a data folder, as inotify reports them: contents, names and timestamps.
  *
  * Excludes the data of etcd, which is another program, and the contents of folders created after the watch began. Their
- * creation is reported.
+ * creation is reported. Also excludes the downtime log, whose timestamp the supervisor updates to date a crash.
  */
 import { type FSWatcher, readdirSync, watch } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -17,12 +17,14 @@ interface DiskChanges {
   stop(): void;
 }
 
-function diskChanges({ root, etcd }: Layout): DiskChanges {
+function diskChanges({ root, etcd, downtimeLog }: Layout): DiskChanges {
   const seen: { path: string; atMs: number }[] = [];
   const watchers: FSWatcher[] = [];
   const follow = (folder: string): void => {
-    const note = (_: string, name: string | null): void =>
-      void seen.push({ path: relative(root, join(folder, name ?? '')), atMs: performance.now() });
+    const note = (_: string, name: string | null): void => {
+      const path = join(folder, name ?? '');
+      if (path !== downtimeLog) seen.push({ path: relative(root, path), atMs: performance.now() });
+    };
     watchers.push(watch(folder, note));
     for (const entry of readdirSync(folder, { withFileTypes: true })) {
       const path = join(folder, entry.name);

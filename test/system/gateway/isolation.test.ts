@@ -66,9 +66,9 @@ for (const name of ['receive', 'send', 'publish'] as const) {
       const settings = loadSettings(join(gateway.folder, 'sealgate.yaml'), undefined);
       const options = [...buildPermissionArgs(name, settings, gateway.layout), `--allow-fs-read=${script}`];
       const run = spawnSync(process.execPath, [...options, script], { encoding: 'utf8' });
-      // The public roots are for every process to read, but not to write. So is the head of the log for `receive`.
-      const { tlsRoots, publishedHead } = gateway.layout;
-      const readable = name === 'receive' ? [tlsRoots, publishedHead] : [tlsRoots];
+      // Every process may read the times of restarts and the public roots, and `receive` the head of the log.
+      const { downtimeLog, tlsRoots, publishedHead } = gateway.layout;
+      const readable = [downtimeLog, tlsRoots, ...(name === 'receive' ? [publishedHead] : [])];
       assert.equal(run.status, 0, run.stderr);
       assert.deepEqual(
         JSON.parse(run.stdout).sort(),
@@ -110,7 +110,7 @@ for (const name of ['receive', 'send', 'publish'] as const) {
   });
 }
 
-it('an idle gateway writes nothing to its disk', () => waitForDiskIdle(stage.gateway.layout, 2200));
+it('an idle gateway does not keep its disk busy', () => waitForDiskIdle(stage.gateway.layout, 2200));
 
 it('the gateway still works afterwards', async () => {
   await stage.incoming({
