@@ -37,7 +37,10 @@ const FILE_BYTES_MIN = 33;
 /** Both alphabets of RFC 4648. */
 const CHARACTER = String.raw`[\w+/-]`;
 /** Written out, because V8 runs `{16,}` much more slowly, and out of stack in a large file. */
-const FIRST_PIECE = new RegExp(`${CHARACTER.repeat(PIECE_CHARACTERS_MIN)}${CHARACTER}*={0,2}`, 'g');
+const FIRST_PIECE = new RegExp(`${CHARACTER.repeat(PIECE_CHARACTERS_MIN)}${CHARACTER}*={0,2}`, 'y');
+const IS_CHARACTER = Array.from({ length: 128 }, (_, code) =>
+  new RegExp(CHARACTER).test(String.fromCharCode(code)),
+);
 const NEXT_PIECE = new RegExp(`(?!--)(?:${CHARACTER}+={0,2}|={1,2})`, 'y');
 /** White space, the quoting of a reply, and line breaks as JSON, XML and HL7 escape them. */
 const LINE_BREAK = /(?:[\s>]|\\{1,2}[rn]|\\(?:\.br|X(?:0[AD]){1,2})\\|&#(?:1[03]|x[AD]);|\\R\\|~){1,200}/iy;
@@ -52,7 +55,7 @@ export function extractBase64(source: string): Base64Extraction {
   const files: DecodedFile[] = [];
   let text = '';
   let copied = 0;
-  for (let first = findPiece(source, FIRST_PIECE, 0); first !== null; ) {
+  for (let first = findFirstPiece(source, 0); first !== null; ) {
     let pieces = collectPieces(source, first);
     const last = pieces.at(-1)!;
     let file = decodePieces(source, pieces);
@@ -70,7 +73,7 @@ export function extractBase64(source: string): Base64Extraction {
         copied = length(last) < WORD_CHARACTERS_MAX && !isPadded(source, last) ? last.start : last.end;
       }
     }
-    first = findPiece(source, FIRST_PIECE, last.end);
+    first = findFirstPiece(source, last.end);
   }
   return { text: text + source.slice(copied), files };
 }
@@ -84,6 +87,19 @@ function findPiece(source: string, pattern: RegExp, from: number): Piece | null 
   const match = pattern.exec(source);
   return match && { start: match.index, end: pattern.lastIndex };
 }
+
+/** Reads the shortest piece from its end, so that most characters of ordinary words are skipped. */
+function findFirstPiece(source: string, from: number): Piece | null {
+  for (let start = from; start + PIECE_CHARACTERS_MIN <= source.length; ) {
+    let at = start + PIECE_CHARACTERS_MIN - 1;
+    while (at >= start && isCharacter(source.charCodeAt(at))) at -= 1;
+    if (at < start) return findPiece(source, FIRST_PIECE, start);
+    start = at + 1;
+  }
+  return null;
+}
+
+const isCharacter = (code: number): boolean => code < IS_CHARACTER.length && IS_CHARACTER[code]!;
 
 /** The lines and segments that continue `first`. */
 function collectPieces(source: string, first: Piece): Piece[] {

@@ -5,4 +5,5 @@ import { toCellText } from './table-writer.ts';
 const QUOTED_FIELD = /(?<=^\ufeff?|[,;|\t])"[^"]*(?:""[^"]*){0,1000}"(?=[,;|\t]|$)/gm;
 
 /** Replaces the line breaks and tabs inside quoted fields. Other text stays as it is. */
-export const unfoldQuotedFields = (text: string): string => text.replace(QUOTED_FIELD, toCellText);
+export const unfoldQuotedFields = (text: string): string =>
+  text.includes('"') ? text.replace(QUOTED_FIELD, toCellText) : text;
