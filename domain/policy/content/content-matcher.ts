@@ -12,7 +12,7 @@ import type { NumberChecks } from './detector-forms.ts';
 import { createDetectorSearch } from './detector-search.ts';
 import { createHealthRecordSearch } from './health-record-search.ts';
 import { createIcdSearch } from './icd-search.ts';
-import { ListCounter, type ListPlan, planLists } from './list-counter.ts';
+import { createTerm, ListCounter, type ListPlan, planLists, type Term } from './list-counter.ts';
 import { type LabelKind, labelSequences, NumberLabels } from './number-labels.ts';
 import { createPatientIdSearch } from './patient-id-search.ts';
 import { compilePatternSearch } from './pattern-search.ts';
@@ -41,12 +41,6 @@ export interface ContentMatcher {
 
 type CountValue = (key: CountKey, value: number) => void;
 
-interface Term {
-  /** The index of the term's list in the `ListPlan`. */
-  readonly list: number;
-  readonly hash: number;
-}
-
 /** `checks` is needed only for a query with detectors of numbers. */
 export function compileContentMatcher(query: ContentQuery, checks: NumberChecks | null): ContentMatcher {
   const plan = planLists(query.words);
@@ -70,7 +64,7 @@ export function compileContentMatcher(query: ContentQuery, checks: NumberChecks 
     const labels = new NumberLabels();
     if (words !== null) {
       const search = new WordSearch(words, (value, end) =>
-        typeof value === 'string' ? labels.add(value, end) : listCounter.add(value.list, value.hash, end),
+        typeof value === 'string' ? labels.add(value, end) : listCounter.add(value, end),
       );
       // It reads ahead, because a label may follow its number.
       searches.push((window) =>
@@ -78,7 +72,7 @@ export function compileContentMatcher(query: ContentQuery, checks: NumberChecks 
       );
     }
     for (const { list, createSearch } of listedPatterns) {
-      const search = createSearch((value, end) => listCounter.add(list, fnv1a(value), end));
+      const search = createSearch((value, end) => listCounter.add(createTerm(list, fnv1a(value)), end));
       // With nothing to support in this window, only a match at its end can matter, to a word in the next.
       searches.push((window) =>
         search(
@@ -150,10 +144,8 @@ function buildWordAutomaton(
     return entries.flatMap((entry): [number[], Term][] => {
       const variants = isRegExp(entry) ? [] : spellings(entry);
       const names = variants.map((symbols) => String.fromCharCode(...symbols));
-      const term = names.map((name) => terms.get(name)).find(Boolean) ?? {
-        list,
-        hash: fnv1a(names[0] ?? ''),
-      };
+      const term =
+        names.map((name) => terms.get(name)).find(Boolean) ?? createTerm(list, fnv1a(names[0] ?? ''));
       for (const name of names) terms.set(name, term);
       return variants.map((symbols) => [symbols, term]);
     });

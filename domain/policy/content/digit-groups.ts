@@ -30,57 +30,59 @@ const isDigit = (code: number): boolean => code >= 48 && code <= 57;
 const isLetter = (code: number): boolean => (code | 32) >= 97 && (code | 32) <= 122;
 
 /** Visits the groups that may begin a number. */
-export function forEachGroup({ text, from, to }: TextWindow, visit: (group: DigitGroup) => void): void {
+export function forEachGroup(
+  { text, codes, from, to }: TextWindow,
+  visit: (group: DigitGroup) => void,
+): void {
   const group: DigitGroup = { start: 0, length: 0, lettersEnd: -1, runDigits: 0 };
   let digitsLeftInRun = 0;
   let index = from;
-  while (isDigit(text.charCodeAt(index - 1)) && index < to && isDigit(text.charCodeAt(index))) index += 1;
+  while (isDigit(codes[index - 1]!) && index < to && isDigit(codes[index]!)) index += 1;
   for (; index < to; index += 1) {
-    index = findDigit(text, index);
+    index = findDigit(text, codes, index);
     if (index >= to) break;
     const start = index;
-    while (index < text.length && isDigit(text.charCodeAt(index))) index += 1;
+    while (index < codes.length && isDigit(codes[index]!)) index += 1;
     const isRunStart = digitsLeftInRun <= 0;
-    if (isRunStart) digitsLeftInRun = index - start + countDigitsInRun(text, index);
-    group.runDigits = isRunStart || followsSlash(text, start) ? digitsLeftInRun : 0;
+    if (isRunStart) digitsLeftInRun = index - start + countDigitsInRun(codes, index);
+    group.runDigits = isRunStart || followsSlash(codes, start) ? digitsLeftInRun : 0;
     digitsLeftInRun -= index - start;
     if (index - start > GROUP_DIGITS_MAX) continue;
     const isSingle = index - start === 1 && group.runDigits <= 1;
-    if (isSingle && !mayBeginBoxes(text, start) && !mayBeginThousands(text, start)) continue;
+    if (isSingle && !mayBeginBoxes(codes, start) && !mayBeginThousands(codes, start)) continue;
     group.start = start;
     group.length = index - start;
-    group.lettersEnd = findLettersEnd(text, start);
+    group.lettersEnd = findLettersEnd(codes, start);
     visit(group);
   }
 }
 
 /** The end of the text if there is none. The native search pays off only over some distance. */
-function findDigit(text: string, from: number): number {
+function findDigit(text: string, codes: Uint16Array, from: number): number {
   const nearEnd = Math.min(text.length, from + NEAR_CHARS);
-  for (let index = from; index < nearEnd; index += 1) if (isDigit(text.charCodeAt(index))) return index;
+  for (let index = from; index < nearEnd; index += 1) if (isDigit(codes[index]!)) return index;
   DIGIT.lastIndex = nearEnd;
   return DIGIT.test(text) ? DIGIT.lastIndex - 1 : text.length;
 }
 
-function followsSlash(text: string, start: number): boolean {
-  const code = text.charCodeAt(start - 1);
-  return code === SLASH || (code === SPACE && text.charCodeAt(start - 2) === SLASH);
+function followsSlash(codes: Uint16Array, start: number): boolean {
+  const code = codes[start - 1]!;
+  return code === SLASH || (code === SPACE && codes[start - 2]! === SLASH);
 }
 
 /** Whether a single digit may be the first of a form that has one in each box. */
-const mayBeginBoxes = (text: string, start: number): boolean =>
-  isBlank(text.charCodeAt(start + 1)) &&
-  !(isBlank(text.charCodeAt(start - 1)) && isDigit(text.charCodeAt(start - 2)));
+const mayBeginBoxes = (codes: Uint16Array, start: number): boolean =>
+  isBlank(codes[start + 1]!) && !(isBlank(codes[start - 1]!) && isDigit(codes[start - 2]!));
 
-const mayBeginThousands = (text: string, start: number): boolean =>
-  text.charCodeAt(start + 1) === COMMA && text.charCodeAt(start + 5) === COMMA;
+const mayBeginThousands = (codes: Uint16Array, start: number): boolean =>
+  codes[start + 1]! === COMMA && codes[start + 5]! === COMMA;
 
 /** A run continues over up to three spaces, hyphens, dots or slashes. */
-function countDigitsInRun(text: string, from: number): number {
+function countDigitsInRun(codes: Uint16Array, from: number): number {
   let digits = 0;
   let separators = 0;
-  for (let index = from; index < text.length && separators <= 3; index += 1) {
-    const code = text.charCodeAt(index);
+  for (let index = from; index < codes.length && separators <= 3; index += 1) {
+    const code = codes[index]!;
     if (isDigit(code)) {
       digits += 1;
       separators = 0;
@@ -90,9 +92,9 @@ function countDigitsInRun(text: string, from: number): number {
   return digits;
 }
 
-function findLettersEnd(text: string, start: number): number {
+function findLettersEnd(codes: Uint16Array, start: number): number {
   for (let end = start; end > 0 && end >= start - SEPARATOR_CHARS_MAX; end -= 1) {
-    const code = text.charCodeAt(end - 1);
+    const code = codes[end - 1]!;
     if (isLetter(code)) return end;
     if (isDigit(code)) break;
   }

@@ -102,7 +102,7 @@ export function createHealthRecordSearch(onFound: (format: string) => void): Sea
   return ({ text, from }) => {
     for (const [format, signature] of [
       ...(MAY_HAVE_TEXT.test(text) ? TEXT_SIGNATURES : []),
-      ...(MAY_HAVE_MARKUP.test(text) ? MARKUP_SIGNATURES : []),
+      ...(text.includes('<') && MAY_HAVE_MARKUP.test(text) ? MARKUP_SIGNATURES : []),
     ]) {
       signature.lastIndex = from - 1; // A signature may begin with the line feed before it.
       if (signature.test(text)) onFound(format);

@@ -109,7 +109,7 @@ function isSelfEvident(text: string, start: number, end: number): boolean {
 
 /** The labels of one text. For each window, call `open`, and then `advanceTo` from left to right. */
 class DiagnosisLabels {
-  #window: TextWindow = { text: '', from: 0, to: 0, offset: 0 };
+  #window: Omit<TextWindow, 'codes'> = { text: '', from: 0, to: 0, offset: 0 };
   #pending: RegExpExecArray | null = null;
   /** Positions in the whole text. A label stays in force through a list of codes, however long. */
   #labelEnd = -Infinity;

@@ -16,15 +16,22 @@ export interface ListPlan {
   readonly reach: number;
 }
 
-/** A value that occurs in the text. */
-interface Value {
+/** A word of a list, or a match of one of its patterns. */
+export interface Term {
+  /** The index of its list in the `ListPlan`. */
+  readonly list: number;
   readonly hash: number;
-  /** The last use that counted it. A frequent word is thus counted once per use, and not once per occurrence. */
-  countedBy: ListUse | null;
+  /** The last round that counted it. A frequent word is thus counted once per round, and not once per occurrence. */
+  countedIn: number;
 }
 
+export const createTerm = (list: number, hash: number): Term => ({ list, hash, countedIn: 0 });
+
+/** A round counts the terms of one use in one window. All texts share the terms, so they share the numbering too. */
+let round = 0;
+
 interface Occurrence {
-  readonly value: Value;
+  readonly term: Term;
   /** In the whole text. */
   readonly position: number;
 }
@@ -48,7 +55,6 @@ export function planLists(words: readonly WordList[]): ListPlan {
 export class ListCounter {
   readonly #plan: ListPlan;
   readonly #count: (key: CountKey, hash: number) => void;
-  readonly #values = new Map<number, Value>();
   #occurrences: Occurrence[][];
 
   /** `count` may get a value more than once. */
@@ -58,13 +64,8 @@ export class ListCounter {
     this.#occurrences = plan.lists.map(() => []);
   }
 
-  add(list: number, hash: number, position: number): void {
-    let value = this.#values.get(hash);
-    if (value === undefined) {
-      value = { hash, countedBy: null };
-      this.#values.set(hash, value);
-    }
-    this.#occurrences[list]!.push({ value, position });
+  add(term: Term, position: number): void {
+    this.#occurrences[term.list]!.push({ term, position });
   }
 
   /** Whether an occurrence of the list could count, or support one of those that have been added. */
@@ -80,8 +81,8 @@ export class ListCounter {
     for (const occurrences of this.#occurrences)
       if (!isSorted(occurrences)) occurrences.sort((a, b) => a.position - b.position);
     for (const use of this.#plan.uses) {
-      if (use.near === null)
-        for (const { value } of this.#occurrences[use.list]!) this.#countOnce(use, value);
+      round += 1;
+      if (use.near === null) for (const { term } of this.#occurrences[use.list]!) this.#countOnce(use, term);
       else
         for (const list of use.near.lists)
           this.#countSupported(use, this.#occurrences[list]!, use.near.within);
@@ -90,22 +91,22 @@ export class ListCounter {
     this.#occurrences = this.#occurrences.map((occurrences) =>
       occurrences.slice(occurrences.findLastIndex(({ position }) => position < reachableFrom) + 1),
     );
-    this.#values.clear();
   }
 
   #countSupported(use: ListUse, supports: readonly Occurrence[], within: number): void {
     let index = 0;
-    for (const { value, position } of this.#occurrences[use.list]!) {
+    for (const { term, position } of this.#occurrences[use.list]!) {
+      if (term.countedIn === round) continue;
       while (index < supports.length && supports[index]!.position < position - within) index += 1;
       if (index === supports.length) return;
-      if (supports[index]!.position <= position + within) this.#countOnce(use, value);
+      if (supports[index]!.position <= position + within) this.#countOnce(use, term);
     }
   }
 
-  #countOnce(use: ListUse, value: Value): void {
-    if (value.countedBy === use) return;
-    value.countedBy = use;
-    this.#count(use.key, value.hash);
+  #countOnce(use: ListUse, term: Term): void {
+    if (term.countedIn === round) return;
+    term.countedIn = round;
+    this.#count(use.key, term.hash);
   }
 }
 

@@ -90,7 +90,7 @@ export class NumberLabels {
   readonly #headings = new Map<number, Heading>();
   /** The last heading with each detector's label. */
   readonly #labelledHeadings = new Map<NumberDetector, Cell>();
-  #window: TextWindow = { text: '', from: 0, to: 0, offset: 0 };
+  #window: Omit<TextWindow, 'codes'> = { text: '', from: 0, to: 0, offset: 0 };
   #line: Line | null = null;
 
   add(kind: LabelKind, end: number): void {

@@ -24,7 +24,7 @@ export function compilePatternSearch(
     const cursor = { stateSet: finder.start(END) };
     let position = 1;
     let previousEnd = 1;
-    return ({ text, from, to, offset }) => {
+    return ({ text, codes, from, to, offset }) => {
       if (from + offset > position) {
         // The caller has skipped some text.
         position = from + offset;
@@ -35,7 +35,7 @@ export function compilePatternSearch(
       let at = position - offset;
       while (at < to) {
         cursor.stateSet = stateSet;
-        at = table.skim(cursor, text, at, to);
+        at = table.skim(cursor, codes, at, to);
         stateSet = cursor.stateSet;
         if (at >= to) break;
         const code = text.codePointAt(at)!;

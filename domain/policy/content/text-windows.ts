@@ -12,6 +12,8 @@ const BLOCK_CHARS = 32_768;
 /** The whole text is framed by two line feeds, so every character has neighbours. */
 export interface TextWindow {
   readonly text: string;
+  /** The code units of `text`, which loops read faster than a string. They are valid until the next window of any text. */
+  readonly codes: Uint16Array;
   /** The part to search. The parts of successive windows adjoin. */
   readonly from: number;
   readonly to: number;
@@ -40,7 +42,7 @@ export function createTextWindows(search: Search): TextWindows {
     const limit = text.length - CONTEXT_CHARS;
     const lineStart = text.lastIndexOf('\n', limit - 1) + 1;
     const to = lineStart > limit - LINE_MAX ? lineStart : limit;
-    search({ text, from, to, offset });
+    search({ text, codes: toCodeUnits(text), from, to, offset });
     const dropped = Math.max(0, to - CONTEXT_CHARS);
     text = text.slice(dropped);
     from = to - dropped;
@@ -53,9 +55,19 @@ export function createTextWindows(search: Search): TextWindows {
     },
     end() {
       text = [text, normaliseText(raw), '\n'].join(''); // Unlike `+`, this makes a flat string, which is faster to read.
-      search({ text, from, to: text.length, offset });
+      search({ text, codes: toCodeUnits(text), from, to: text.length, offset });
     },
   };
+}
+
+const IS_LITTLE_ENDIAN = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
+let scratch = Buffer.alloc(0);
+
+function toCodeUnits(text: string): Uint16Array {
+  if (scratch.length < 2 * text.length) scratch = Buffer.alloc(2 * Math.max(text.length, 2 * BLOCK_CHARS));
+  const bytes = scratch.write(text, 'utf16le');
+  if (!IS_LITTLE_ENDIAN) scratch.subarray(0, bytes).swap16();
+  return new Uint16Array(scratch.buffer, scratch.byteOffset, text.length);
 }
 
 /** Cuts before a character that normalisation never combines with the one before it. */
@@ -67,23 +79,27 @@ function blockEnd(raw: string): number {
   return raw.codePointAt(BLOCK_CHARS - 1)! > 0xffff ? BLOCK_CHARS - 1 : BLOCK_CHARS;
 }
 
-const UNUSUAL = /[^\t-\r -~¡-¬®-İ‘-„•…€]/;
+/** Everything that normalisation may change or combine. Most of Latin-1 and the curly quotation marks are left out. */
+const UNUSUAL = /[\0\u00a0\u00ad\u0131-\u2017\u201f-\uffff]+/g;
+const DASH = /[\u2010-\u2015\u2212]/g;
 const INVISIBLE = /\u00ad[ \t]*\n[ \t]*|[\p{Default_Ignorable_Code_Point}\0]/gu;
 /** Spaces, ligatures, and full-width and mathematical forms. Not superscripts or `™`, which would join the word before. */
 const COMPATIBLE = /[\u00a0\u2000-\u200a\u202f\u205f\u3000Ĳĳ\ufb00-\ufdef\ufe70-\uffef\u{1d400}-\u{1d7ff}]/gu;
 /** Composing takes quadratic time in the number of marks on a letter. */
 const EXCESS_MARKS = /(\p{M}{8})\p{M}+/gu;
+/** Written out, because V8 then skips through Latin text. */
+const MAY_HAVE_EXCESS_MARKS = new RegExp(String.raw`[\u0300-\uffff]`.repeat(9));
 
 /** Removes the differences that a reader does not see. Every line break becomes a line feed. */
 export function normaliseText(text: string): string {
   const lines = text.replace(/\r\n?|[\v\f\u0085\u2028\u2029]/g, '\n');
-  if (!UNUSUAL.test(lines)) return lines;
-  // Many texts have nothing more unusual than a dash.
-  const plain = lines.replace(/[\u2010-\u2015\u2212]/g, '-');
-  if (!UNUSUAL.test(plain)) return plain;
-  return plain
-    .replace(INVISIBLE, '')
-    .replace(COMPATIBLE, (character) => character.normalize('NFKC'))
-    .replace(EXCESS_MARKS, '$1')
-    .normalize('NFC');
+  const unusual = lines.match(UNUSUAL)?.join('');
+  if (unusual === undefined) return lines;
+  // Most texts have few unusual characters, which show the passes that are needed.
+  const has = (pattern: RegExp): boolean => unusual.search(pattern) >= 0;
+  let result = has(DASH) ? lines.replace(DASH, '-') : lines;
+  if (has(INVISIBLE)) result = result.replace(INVISIBLE, '');
+  if (has(COMPATIBLE)) result = result.replace(COMPATIBLE, (character) => character.normalize('NFKC'));
+  if (MAY_HAVE_EXCESS_MARKS.test(result)) result = result.replace(EXCESS_MARKS, '$1');
+  return result.normalize('NFC');
 }

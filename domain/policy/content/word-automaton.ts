@@ -1,8 +1,23 @@
 /** An Aho–Corasick automaton: it finds any number of symbol sequences with one step per symbol. */
 import { COMMON_SYMBOLS, GAP } from './word-symbols.ts';
 
-/** The states nearest to the root, where a scan spends its time, cache their transitions: at most 2.4 MB. */
-const CACHED_STATES = 32_768;
+/** The first states that scans visit, which are the commonest, get a row in the cache: at most 2.4 MB. */
+const ROWS_MAX = 32_768;
+
+/** Where the search in one text stands. */
+export interface Cursor<Value> {
+  state: number;
+  /** The position of the current window in the whole text. */
+  offset: number;
+  readonly onMatch: (value: Value, position: number) => void;
+}
+
+/** The sequences that end at a state. */
+interface Ending<Value> {
+  readonly values: Value[];
+  /** Those that end at its longest suffix. */
+  readonly shorter: Ending<Value> | null;
+}
 
 export class WordAutomaton<Value> {
   /** The edges of the trie, as a hash table with open addressing. A slot holds the state that its edge leads to. */
@@ -11,11 +26,13 @@ export class WordAutomaton<Value> {
   readonly #symbol: Uint16Array;
   /** The state of the longest proper suffix. */
   readonly #fallback: Int32Array;
-  /** The longest suffix, or the state itself, at which a sequence ends; 0 if there is none. */
+  /** The index in `#endings` of the state's own ending, or of that of its longest suffix; 0 if there is none. */
   readonly #output: Int32Array;
-  readonly #values = new Map<number, Value[]>();
-  /** Transitions to cached states. One at which a sequence ends is stored as `~state`, and an unknown one as -1. */
+  readonly #endings: (Ending<Value> | null)[] = [null];
+  /** Transitions between rows. One at which a sequence ends is negated, and an unknown one is 0. Row 0 stays empty. */
   readonly #cache: Int16Array;
+  readonly #rowByState: Uint16Array;
+  readonly #stateByRow: number[] = [0];
 
   constructor(sequences: readonly (readonly [symbols: readonly number[], value: Value])[]) {
     const size = sequences.reduce((sum, [symbols]) => sum + symbols.length, 1);
@@ -24,7 +41,8 @@ export class WordAutomaton<Value> {
     this.#symbol = new Uint16Array(size);
     this.#fallback = new Int32Array(size);
     this.#output = new Int32Array(size);
-    this.#cache = new Int16Array(Math.min(size, CACHED_STATES) * COMMON_SYMBOLS).fill(-1);
+    this.#cache = new Int16Array(Math.min(size + 1, ROWS_MAX) * COMMON_SYMBOLS);
+    this.#rowByState = new Uint16Array(size);
     // Built level by level, so that a state's suffixes are complete before it, and have lower numbers.
     let count = 1;
     let pending = sequences.map(([symbols, value]) => ({ symbols, value, state: 0 }));
@@ -42,30 +60,38 @@ export class WordAutomaton<Value> {
 
   /** The first state is 0. A gap after a gap changes nothing. */
   next(state: number, symbol: number): number {
-    const isCached = symbol < COMMON_SYMBOLS && state < CACHED_STATES;
-    const index = state * COMMON_SYMBOLS + symbol;
-    const cached = isCached ? this.#cache[index]! : -1;
-    if (cached !== -1) return cached < 0 ? ~cached : cached;
+    const row = symbol < COMMON_SYMBOLS ? this.#assignRow(state) : 0;
+    const index = row * COMMON_SYMBOLS + symbol;
+    const cached = row === 0 ? 0 : this.#cache[index]!;
+    if (cached !== 0) return this.#stateByRow[Math.abs(cached)]!;
     const isRepeatedGap = symbol === GAP && state !== 0 && this.#symbol[state] === GAP;
     const next = isRepeatedGap ? state : this.#follow(state, symbol);
-    if (isCached && next < CACHED_STATES) this.#cache[index] = this.hasMatches(next) ? ~next : next;
+    const sign = this.hasMatches(next) && !isRepeatedGap ? -1 : 1;
+    if (row !== 0) this.#cache[index] = sign * this.#assignRow(next);
     return next;
   }
 
-  /** The fast path: advances the cursor while `symbols` has the character and the cache has a transition that ends no sequence. */
-  skim(cursor: { state: number }, text: string, from: number, to: number, symbols: Int8Array): number {
+  /** The fast path: advances the cursor while `symbols` has the character and the cache has the transition. */
+  skim(cursor: Cursor<Value>, codes: Uint16Array, from: number, to: number, symbols: Int8Array): number {
     const cache = this.#cache;
-    let { state } = cursor;
+    const rowSize = COMMON_SYMBOLS;
+    let row = this.#rowByState[cursor.state]!;
     let at = from;
-    if (state >= CACHED_STATES) return at;
+    if (row === 0) return at;
     for (; at < to; at += 1) {
-      const code = text.charCodeAt(at);
-      const symbol = code < 256 ? symbols[code]! : -1;
-      const next = symbol < 0 ? -1 : cache[state * COMMON_SYMBOLS + symbol]!;
-      if (next < 0) break;
-      state = next;
+      const code = codes[at]!;
+      if (code >= 256) break;
+      const symbol = symbols[code]!;
+      if (symbol < 0) break;
+      const next = cache[(Math.imul(row, rowSize) + symbol) | 0]!;
+      if (next > 0) row = next;
+      else if (next === 0) break;
+      else {
+        row = -next;
+        this.reportMatches(this.#stateByRow[row]!, at + cursor.offset, cursor.onMatch);
+      }
     }
-    cursor.state = state;
+    cursor.state = this.#stateByRow[row]!;
     return at;
   }
 
@@ -75,8 +101,15 @@ export class WordAutomaton<Value> {
 
   /** Reports the sequences that end at a state, longest first. */
   reportMatches(state: number, position: number, onMatch: (value: Value, position: number) => void): void {
-    for (let at = this.#output[state]!; at !== 0; at = this.#output[this.#fallback[at]!]!)
-      for (const value of this.#values.get(at)!) onMatch(value, position);
+    for (let ending = this.#endings[this.#output[state]!]; ending; ending = ending.shorter)
+      for (const value of ending.values) onMatch(value, position);
+  }
+
+  /** 0 once the cache is full. */
+  #assignRow(state: number): number {
+    if (this.#rowByState[state] === 0 && this.#stateByRow.length < ROWS_MAX)
+      this.#rowByState[state] = this.#stateByRow.push(state) - 1;
+    return this.#rowByState[state]!;
   }
 
   #add(state: number, slot: number, parent: number, symbol: number): void {
@@ -89,10 +122,11 @@ export class WordAutomaton<Value> {
   }
 
   #addOutput(state: number, value: Value): void {
-    this.#output[state] = state;
-    const values = this.#values.get(state) ?? [];
+    const inherited = this.#output[this.#fallback[state]!]!;
+    if (this.#output[state] === inherited)
+      this.#output[state] = this.#endings.push({ values: [], shorter: this.#endings[inherited]! }) - 1;
+    const { values } = this.#endings[this.#output[state]!]!;
     if (!values.includes(value)) values.push(value);
-    this.#values.set(state, values);
   }
 
   #follow(state: number, symbol: number): number {

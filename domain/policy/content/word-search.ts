@@ -1,6 +1,6 @@
 /** Finds words and phrases in one pass, at a cost per character that does not depend on their number. */
 import type { TextWindow } from './text-windows.ts';
-import type { WordAutomaton } from './word-automaton.ts';
+import type { Cursor, WordAutomaton } from './word-automaton.ts';
 import {
   charClass,
   charKind,
@@ -24,8 +24,7 @@ const READINGS_MAX = 4;
 /** The search in one text. */
 export class WordSearch<Value> {
   readonly #automaton: WordAutomaton<Value>;
-  readonly #onMatch: (value: Value, end: number) => void;
-  readonly #cursor = { state: 0 };
+  readonly #cursor: Cursor<Value>;
   #previous = SEPARATOR;
   #position = 0;
   /** A hyphen at the end of a line may divide one word or join two. These states follow the other readings. */
@@ -35,32 +34,36 @@ export class WordSearch<Value> {
   /** `end` is the position in the whole text at which the word was recognised. */
   constructor(automaton: WordAutomaton<Value>, onMatch: (value: Value, end: number) => void) {
     this.#automaton = automaton;
-    this.#onMatch = onMatch;
-    this.#cursor.state = automaton.next(0, GAP);
+    this.#cursor = { state: automaton.next(0, GAP), offset: 0, onMatch };
   }
 
   /** Continues from where the last call stopped. */
-  read({ text, to, offset }: TextWindow): void {
+  read({ text, codes, to, offset }: TextWindow): void {
+    this.#cursor.offset = offset;
     let at = this.#position - offset;
     while (at < to) {
-      this.#readCharacter(text, at, offset);
+      if (this.#alternativeStates.length === 0) at = this.#skim(codes, at, to);
+      if (at < to) this.#readCharacter(text, codes[at]!, at, offset);
       at += 1;
-      if (this.#alternativeStates.length > 0 || (this.#previous !== LETTER && this.#previous !== DIGIT))
-        continue;
-      at = this.#automaton.skim(
-        this.#cursor,
-        text,
-        at,
-        to,
-        this.#previous === DIGIT ? PLAIN_DIGITS : PLAIN_LETTERS,
-      );
-      if (charKind(charClass(text.charCodeAt(at - 1))) === SEPARATOR) this.#previous = SEPARATOR;
     }
     this.#position = Math.max(this.#position, to + offset);
   }
 
-  #readCharacter(text: string, at: number, offset: number): void {
-    const code = text.charCodeAt(at);
+  /** Passes over words and numbers that need no attention, and returns the position that it reached. */
+  #skim(codes: Uint16Array, from: number, to: number): number {
+    for (let at = from; ; ) {
+      const kind = this.#previous === SEPARATOR ? charKind(charClass(codes[at]!)) : this.#previous;
+      if (kind === STANDALONE) return at;
+      const symbols = kind === DIGIT ? PLAIN_DIGITS : PLAIN_LETTERS;
+      const end = this.#automaton.skim(this.#cursor, codes, at, to, symbols);
+      if (end === at) return at;
+      this.#previous = charKind(charClass(codes[end - 1]!));
+      if (end === to || this.#previous !== SEPARATOR) return end;
+      at = end;
+    }
+  }
+
+  #readCharacter(text: string, code: number, at: number, offset: number): void {
     const bits = charClass(code);
     const kind = charKind(bits);
     if (kind === IGNORED) return;
@@ -105,7 +108,7 @@ export class WordSearch<Value> {
 
   #step(state: number, symbol: number, position: number): number {
     const next = this.#automaton.next(state, symbol);
-    if (this.#automaton.hasMatches(next)) this.#automaton.reportMatches(next, position, this.#onMatch);
+    if (this.#automaton.hasMatches(next)) this.#automaton.reportMatches(next, position, this.#cursor.onMatch);
     return next;
   }
 }

@@ -94,6 +94,16 @@ describe('words', () => {
     );
     await fc.assert(property, { seed: SEED, numRuns: 300 });
   });
+
+  it('are still found once the cache of transitions is full', async () => {
+    const words = Array.from({ length: 900 }, (_, n) => `${n} ${'abcdefghij'.repeat(5)}`);
+    const matcher = await loadContentMatcher(queryOf({ words }));
+    for (const attempt of ['cold', 'warm']) {
+      const scan = matcher.scan();
+      scan.write(words.join(', '));
+      assert.deepEqual(scan.counts(), { words: words.length }, attempt);
+    }
+  });
 });
 
 describe('patterns', () => {
@@ -255,6 +265,22 @@ describe('a scan', () => {
     const second = matcher.scan(JSON.parse(JSON.stringify(first.found())));
     second.write(HITS);
     assert.deepEqual(second.counts(), { words: 1, 'nl-bsn': 1, iban: 1 });
+  });
+
+  it('is not disturbed by another scan with the same matcher', async () => {
+    const matcher = await loadContentMatcher(QUERY);
+    const scans = [matcher.scan(), matcher.scan(), matcher.scan()];
+    const padding = '.'.repeat(40_000);
+    for (const chunks of [
+      [HITS, padding, padding],
+      [padding, padding, padding],
+      [padding, HITS, padding],
+    ])
+      for (const [i, scan] of scans.entries()) scan.write(chunks[i]);
+    assert.deepEqual(
+      scans.map((scan) => scan.counts()),
+      [EXPECTED, EXPECTED, {}],
+    );
   });
 
   it('stays fast on hostile text', async () => {
