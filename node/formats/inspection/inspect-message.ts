@@ -20,7 +20,18 @@ import type { DocumentPort, DocumentRequest, FoundPicture } from './port.ts';
 /** Per message. More text would hold up the other messages of the thread, so it goes to the confined process. */
 const IN_THREAD_CHARACTERS_MAX = 1_000_000;
 
-const matchers = new WeakMap<ContentQuery, ContentMatcher>();
+/** Promises, so that the messages of a burst do not each compile the same matcher. */
+const matchers = new WeakMap<ContentQuery, Promise<ContentMatcher>>();
+
+function getMatcher(query: ContentQuery): Promise<ContentMatcher> {
+  let matcher = matchers.get(query);
+  if (matcher === undefined) {
+    matcher = loadContentMatcher(query);
+    matchers.set(query, matcher);
+    matcher.catch(() => matchers.delete(query));
+  }
+  return matcher;
+}
 
 /** A picture that made a message unreadable. */
 export interface UnreadablePicture {
@@ -53,9 +64,7 @@ export async function inspectMessage(
   // A value counts in the first place that has it, so only queries with the same places can share a search.
   for (const group of Map.groupBy(queries, (scopedQuery) => scopedQuery.in.toSorted().join()).values()) {
     const { query, splitCounts } = combineQueries(group.map((scopedQuery) => scopedQuery.query));
-    const matcher = matchers.get(query) ?? (await loadContentMatcher(query));
-    matchers.set(query, matcher);
-    const tally = new QueryTally({ query, in: group[0]!.in }, matcher);
+    const tally = new QueryTally({ query, in: group[0]!.in }, await getMatcher(query));
     tallies.push(tally);
     for (const [i, scopedQuery] of group.entries())
       results.set(scopedQuery, () => tally.result((counts) => splitCounts(i, counts)));

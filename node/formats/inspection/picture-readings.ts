@@ -19,13 +19,16 @@ const CACHE_CHARACTERS_MAX = 4_000_000;
 const ENTRY_CHARACTERS = 400;
 /** Recognised text is message content, so it does not stay in memory for long. */
 const CACHE_TTL_MS = 3_600_000;
-/** Per lane. The pipeline has room for 16 messages. */
+/** Per lane. */
 const PICTURES_QUEUED_MAX = 8;
-const PATIENT_MESSAGES_MAX = 3;
-const BRIEF_WAIT_MS = 1000;
+/** Per lane. A waiting message keeps its place in a worker, which has eight. */
+const WAITING_MESSAGES_MAX = 3;
+/** For any further message. It is enough for a cached result, and for a logo without OCR. */
+const BRIEF_WAIT_MS = 100;
 const BUSY_MESSAGE = 'its pictures are still being read';
 
 type Reading = Omit<DocumentResponse, 'remainingLimits'>;
+type PictureTask = Extract<DocumentRequest['task'], { kind: 'picture' }>;
 
 /** Reads one picture at a time. */
 interface Lane {
@@ -77,39 +80,44 @@ export function withPictureReading(
     return remember({ unreadable, cpuTimeMs: totalMs, picture });
   }
 
-  async function readInLane(
-    lane: Lane,
-    key: string,
-    request: DocumentRequest,
-    recognise: Recognise | null,
-  ): Promise<Reading> {
-    let pending = lane.pending.get(key);
-    if (pending === undefined) {
-      if (lane.pending.size >= (request.isOptional ? 1 : PICTURES_QUEUED_MAX))
-        throw readerUnavailable(BUSY_MESSAGE);
-      pending = lane.lock.run(() => read(key, request, recognise)).finally(() => lane.pending.delete(key));
-      lane.pending.set(key, pending);
-    }
-    const waitMs =
-      lane.waitingMessages < PATIENT_MESSAGES_MAX ? request.waitMs : Math.min(request.waitMs, BRIEF_WAIT_MS);
-    lane.waitingMessages += 1;
-    try {
-      return await withTimeout(pending, waitMs, () => {
-        throw readerUnavailable(BUSY_MESSAGE);
-      });
-    } finally {
-      lane.waitingMessages -= 1;
-    }
+  async function readInLane(lane: Lane, request: DocumentRequest, task: PictureTask): Promise<Reading> {
+    const recognise = task.allowsOcr ? await tesseract.find() : null;
+    if (task.isPage && recognise === null) return { unreadable: [], cpuTimeMs: 0 };
+    const key = `${recognise === null ? 'examined' : 'recognised'} ${hash('sha256', request.bytes)}`;
+    const known = cache.get(key) ?? lane.pending.get(key);
+    if (known !== undefined) return known;
+    if (lane.pending.size >= (request.isOptional ? 1 : PICTURES_QUEUED_MAX))
+      throw readerUnavailable(BUSY_MESSAGE);
+    const pending = lane.lock
+      .run(() => read(key, request, recognise))
+      .finally(() => lane.pending.delete(key));
+    lane.pending.set(key, pending);
+    return pending;
   }
 
   return async (request) => {
-    if (request.task.kind !== 'picture') return readConfined(request);
-    const { isPage, allowsOcr } = request.task;
-    const remainingLimits = request.limits;
-    const recognise = allowsOcr ? await tesseract.find() : null;
-    if (isPage && recognise === null) return { unreadable: [], remainingLimits, cpuTimeMs: 0 };
-    const key = `${recognise === null ? 'examined' : 'recognised'} ${hash('sha256', request.bytes)}`;
-    const lane = isPage || isPageSized(readDimensions(asBuffer(request.bytes))) ? lanes.large : lanes.small;
-    return { ...(cache.get(key) ?? (await readInLane(lane, key, request, recognise))), remainingLimits };
+    const { task, bytes, limits, waitMs } = request;
+    if (task.kind !== 'picture') return readConfined(request);
+    const lane = task.isPage || isPageSized(readDimensions(asBuffer(bytes))) ? lanes.large : lanes.small;
+    const reading = await waitInLane(lane, readInLane(lane, request, task), waitMs);
+    return { ...reading, remainingLimits: limits };
   };
+}
+
+/** Every wait for a picture goes through here, whether it is for Tesseract to start, for the confined process or for OCR. */
+async function waitInLane(lane: Lane, reading: Promise<Reading>, waitMs: number): Promise<Reading> {
+  const isFull = (): boolean => lane.waitingMessages >= WAITING_MESSAGES_MAX;
+  if (isFull()) {
+    const result = await withTimeout(reading, BRIEF_WAIT_MS);
+    if (result !== null) return result;
+    if (isFull()) throw readerUnavailable(BUSY_MESSAGE);
+  }
+  lane.waitingMessages += 1;
+  try {
+    return await withTimeout(reading, waitMs, () => {
+      throw readerUnavailable(BUSY_MESSAGE);
+    });
+  } finally {
+    lane.waitingMessages -= 1;
+  }
 }

@@ -1,6 +1,7 @@
 /** Slow pictures must not hold up other mail, and a message has a limited time for them. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { createMessageLimits } from '#node/formats/inspection/limits.ts';
 import { withPictureReading } from '#node/formats/inspection/picture-readings.ts';
 import type { DocumentRequest } from '#node/formats/inspection/port.ts';
@@ -21,7 +22,7 @@ const request = (bytes: Buffer, waitMs: number): DocumentRequest => ({
 });
 
 /** Examining the scan takes until `finishScan` is called. */
-function createReader(cpuTimeMs: number) {
+function createReader(cpuTimeMs: number, tesseractStart: Promise<void> = Promise.resolve()) {
   const scan = Promise.withResolvers<void>();
   const examined: Uint8Array[] = [];
   const read = withPictureReading(
@@ -31,7 +32,7 @@ function createReader(cpuTimeMs: number) {
       const examination = { isPhoto: false, isAnimated: false, letters: 0 };
       return { unreadable: [], remainingLimits: limits, examination, cpuTimeMs };
     },
-    { find: async () => () => assert.fail('there is nothing to recognise') },
+    { find: () => tesseractStart.then(() => () => assert.fail('there is nothing to recognise')) },
   );
   return { read, examined, finishScan: scan.resolve };
 }
@@ -46,12 +47,36 @@ describe('reading pictures', () => {
     assert.equal(examined.length, 2);
   });
 
-  it('lets only a few messages wait', async () => {
-    const { read, finishScan } = createReader(1);
-    const waiting = Array.from({ length: 3 }, () => read(request(SCAN, 600_000)));
-    await assert.rejects(read(request(SCAN, 600_000)), { code: 'unavailable' });
-    finishScan();
-    await Promise.all(waiting);
+  for (const cause of ['a picture', 'Tesseract to start'])
+    it(`lets only three messages of a burst wait for ${cause}`, async (t) => {
+      t.mock.timers.enable({ apis: ['setTimeout'] });
+      const start = Promise.withResolvers<void>();
+      if (cause === 'a picture') start.resolve();
+      const { read, examined, finishScan } = createReader(1, start.promise);
+      const outcomes: string[] = [];
+      const burst = Array.from({ length: 16 }, () =>
+        read(request(SCAN, 600_000)).then(
+          () => outcomes.push('read'),
+          (error) => outcomes.push(error.code),
+        ),
+      );
+      await setImmediate();
+      t.mock.timers.tick(100);
+      await setImmediate();
+      assert.deepEqual(outcomes, Array(13).fill('unavailable'));
+      start.resolve();
+      finishScan();
+      await Promise.all(burst);
+      assert.deepEqual(outcomes.slice(13), Array(3).fill('read'));
+      assert.equal(examined.length, 1);
+    });
+
+  it('defers no message whose picture is cached', async (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const { read, examined } = createReader(1);
+    await read(request(logo(0), 0));
+    await Promise.all(Array.from({ length: 16 }, () => read(request(logo(0), 0))));
+    assert.equal(examined.length, 1);
   });
 
   it('reports the pictures past the time limit, whether or not the others are cached', async () => {
