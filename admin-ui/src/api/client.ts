@@ -119,15 +119,17 @@ const batchLink = (): TRPCLink<AdminRouter> =>
     }),
   });
 
+/** These may wait for an unreachable gateway, which must not delay the page's own calls. */
+const CLUSTER_QUERIES = ['status.counters', 'status.otherGateways', 'status.ocr', 'policy.checkOcr'];
+
 export const api = createTRPCClient<AdminRouter>({
   links: [
     errorTextsLink,
     confirmationLink('ends-downgrade'),
     confirmationLink('needs-confirmation'),
     rateLimitLink,
-    // These counts may wait for an unreachable gateway, which must not delay the page's own calls.
     splitLink({
-      condition: ({ path }) => path === 'status.counters' || path === 'status.otherGateways',
+      condition: ({ path }) => CLUSTER_QUERIES.includes(path),
       true: batchLink(),
       false: batchLink(),
     }),

@@ -57,6 +57,7 @@ import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-
 import { channelAlerts, createAlertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 import { createGoLiveChecklist } from '#node/admin/features/monitoring/checklist/checklist-service.ts';
 import { configurationAlerts } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
+import { createOcrCheck } from '#node/admin/features/monitoring/configuration/ocr-check.ts';
 import type { LocalReports } from '#node/admin/features/monitoring/reports/local-reports.ts';
 import { reportsService } from '#node/admin/features/monitoring/reports/reports-service.ts';
 import { createGatewayCountsService } from '#node/admin/features/monitoring/status/gateway-counts.ts';
@@ -140,6 +141,7 @@ import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
 import type { createClusterClient } from '#node/cluster/administration/client.ts';
 import type { createPeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import type { OcrCalls } from '#node/formats/inspection/ocr-state.ts';
 import { createInstaller } from '#node/host/upgrade/installer.ts';
 import type { ArchiveClient } from '#node/mail/protect/archive/archive-calls.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
@@ -164,6 +166,7 @@ export interface ServerDeps extends OfflineActionDeps {
   readonly addressMonitor: AddressMonitor;
   readonly alertMonitor: AlertMonitor;
   readonly archive: ArchiveClient;
+  readonly protect: OfflineActionDeps['protect'] & OcrCalls;
   readonly cluster: ReturnType<typeof createClusterClient>;
   readonly peerProxy: ReturnType<typeof createPeerProxyClient>;
   readonly gateways: OtherGateways;
@@ -283,6 +286,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     servers: tls.service.list,
     latestDrill: drill.service.status,
   });
+  const ocr = createOcrCheck(deps);
   const branding = pdfService(deps);
   const dkim = createDkimService(deps);
   const webmail = webmailService({ ...deps, traces: trace });
@@ -291,6 +295,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     gatewayCounts: createGatewayCountsService(deps),
     alerts: createAlertsService(deps),
     checklist: checklist.service,
+    ocr,
     reports: reportsService(deps),
     certificates: certificatesService({
       ...deps,
@@ -352,6 +357,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
       dkim,
       webmail,
       tls: tls.service,
+      ocr,
     }),
     operators,
     roles: createRolesService(deps),

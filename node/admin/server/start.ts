@@ -220,6 +220,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     ...addressMonitor.peerHandlers,
     ...drill.peerHandlers,
     ...checklist.peerHandlers,
+    services.ocr.peerHandler,
     ...replication.peerHandlers,
     ...reportHandlers(localReports),
     ...queueHandlers(localQueue),

@@ -7,6 +7,7 @@ import { detectConfinement } from '#node/platform/runtime/confinement.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type ChildOptions, type DocumentChild, startChild } from './document-child.ts';
 import { PROCESS_MEMORY_MB } from './limits.ts';
+import type { OcrState } from './ocr-state.ts';
 import { withPictureReading } from './picture-readings.ts';
 import {
   type DocumentPort,
@@ -26,6 +27,7 @@ const BUSY_MESSAGE = 'the document reader is busy with other messages';
 
 export interface DocumentProcesses {
   readonly read: DocumentPort;
+  getOcrState(): Promise<OcrState>;
   stop(): Promise<void>;
 }
 
@@ -143,6 +145,7 @@ export function createDocumentProcesses(options: Options = {}): DocumentProcesse
   const tesseract = createTesseract({ program: options.ocr ?? false, memoryMb, log });
   return {
     read: withPictureReading(readConfined, tesseract),
+    getOcrState: tesseract.getState,
     async stop() {
       isStopped = true;
       await Promise.all([...[...running].map(retire), tesseract.stop()]);

@@ -9,12 +9,14 @@ export function lazyDocumentProcesses(ocr: string | false, log?: Log): DocumentP
   else if (findProgram(ocr) === null) log?.info({ program: ocr }, 'OCR is off: Tesseract was not found');
   else log?.info({ program: ocr }, 'Tesseract was found for OCR');
   let processes: DocumentProcesses | undefined;
+  async function load(): Promise<DocumentProcesses> {
+    const { createDocumentProcesses } = await import('./document-processes.ts');
+    processes ??= createDocumentProcesses({ ocr, ...(log && { log }) });
+    return processes;
+  }
   return {
-    read: lazy(async () => {
-      const { createDocumentProcesses } = await import('./document-processes.ts');
-      processes ??= createDocumentProcesses({ ocr, ...(log && { log }) });
-      return processes.read;
-    }),
+    read: lazy(async () => (await load()).read),
+    getOcrState: async () => (await load()).getOcrState(),
     stop: async () => processes?.stop(),
   };
 }

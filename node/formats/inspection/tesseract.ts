@@ -9,6 +9,7 @@ import { detectConfinement } from '#node/platform/runtime/confinement.ts';
 import { findProgram } from '#node/platform/runtime/find-program.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { DOCUMENT_MS_MAX } from './limits.ts';
+import type { OcrState } from './ocr-state.ts';
 import { READER_STARVED, readerUnavailable } from './port.ts';
 import { preferForOomKill, readResidentMb, startCpuClock } from './process-usage.ts';
 
@@ -40,9 +41,12 @@ interface TesseractResult {
 /** Rejects with the code `unavailable` if the host is overloaded. The output is a table of words. */
 export type Recognise = (sheet: GreyPicture) => Promise<TesseractResult>;
 
+type SearchResult = Recognise | Exclude<OcrState, 'on'>;
+
 export interface Tesseract {
   /** Null if OCR is off, or if the program is missing or does not work. */
   find(): Promise<Recognise | null>;
+  getState(): Promise<OcrState>;
   stop(): Promise<void>;
 }
 
@@ -57,7 +61,7 @@ export function createTesseract({ program, memoryMb, log }: Options): Tesseract 
   const running = new Map<ChildProcess, Promise<unknown>>();
   const allowsNoSandbox = program !== false && program.includes('/');
   let isStopped = false;
-  let search: Promise<Recognise | null> | undefined;
+  let search: Promise<SearchResult> | undefined;
   let searchAgainAtMs = Number.POSITIVE_INFINITY;
 
   async function run(command: readonly string[], input: readonly Uint8Array[]): Promise<TesseractResult> {
@@ -79,7 +83,7 @@ export function createTesseract({ program, memoryMb, log }: Options): Tesseract 
     return LANGUAGES.filter((language) => installed.includes(language)).join('+');
   }
 
-  async function probe(path: string): Promise<Recognise | null> {
+  async function probe(path: string): Promise<SearchResult> {
     const { prefix, sandboxes, user } = detectConfinement({ killWithParent: true });
     const attempts = [...sandboxes(path), ...(allowsNoSandbox ? [{ name: 'none', prefix }] : [])];
     for (const sandbox of attempts) {
@@ -94,7 +98,7 @@ export function createTesseract({ program, memoryMb, log }: Options): Tesseract 
     // It gets no picture here, so it needs no sandbox.
     const worksUnconfined = !allowsNoSandbox && (await listLanguages([...prefix, path])) !== '';
     log?.warn({ program: path }, worksUnconfined ? NO_SANDBOX_MESSAGE : NOT_WORKING_MESSAGE);
-    return null;
+    return worksUnconfined ? 'noSandbox' : 'broken';
   }
 
   async function recognise(
@@ -110,12 +114,13 @@ export function createTesseract({ program, memoryMb, log }: Options): Tesseract 
     return { output: null, cpuTimeMs: result.cpuTimeMs, hasCrashed };
   }
 
-  async function findAndProbe(): Promise<Recognise | null> {
+  async function findAndProbe(): Promise<SearchResult> {
     searchAgainAtMs = Number.POSITIVE_INFINITY;
+    if (program === false) return 'disabled';
     try {
-      const path = program === false ? null : findProgram(program);
-      const found = path === null ? null : await probe(path);
-      if (found === null) searchAgainAtMs = performance.now() + SEARCH_INTERVAL_MS;
+      const path = findProgram(program);
+      const found = path === null ? 'missing' : await probe(path);
+      if (typeof found === 'string') searchAgainAtMs = performance.now() + SEARCH_INTERVAL_MS;
       return found;
     } catch (error) {
       searchAgainAtMs = 0;
@@ -123,10 +128,22 @@ export function createTesseract({ program, memoryMb, log }: Options): Tesseract 
     }
   }
 
+  function searchIfDue(): Promise<SearchResult> {
+    if (search === undefined || performance.now() >= searchAgainAtMs) search = findAndProbe();
+    return search;
+  }
+
   return {
-    find() {
-      if (search === undefined || performance.now() >= searchAgainAtMs) search = findAndProbe();
-      return search;
+    async find() {
+      const found = await searchIfDue();
+      return typeof found === 'string' ? null : found;
+    },
+    async getState() {
+      // The program may have been installed or removed since the last search.
+      const wasMissing = (await search?.catch(() => null)) === 'missing';
+      if (program !== false && (wasMissing || findProgram(program) === null)) searchAgainAtMs = 0;
+      const found = await searchIfDue();
+      return typeof found === 'string' ? found : 'on';
     },
     async stop() {
       isStopped = true;

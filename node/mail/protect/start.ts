@@ -150,7 +150,12 @@ export const start: StartProcess = async (context) => {
     layout,
     pool,
     createPreviewGate(ledger, deps.nowMs),
-    { ...commands, ...pipeline.archive.calls, ...createOfflineActionCalls(ledger) },
+    {
+      ...commands,
+      ...pipeline.archive.calls,
+      ...createOfflineActionCalls(ledger),
+      getOcrState: deps.documents.getOcrState,
+    },
     log,
   );
   const portal = settings.portal ? await startPortalBackend(deps) : null;
@@ -285,6 +290,7 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
     certificateAuthority,
     untrustedCas,
     outbox: shutdown.add(openOutbox({ layout, ledger, onSizeChange: state.setOutboxSize, log, isErased })),
+    documents: shutdown.add(lazyDocumentProcesses(settings.protect.ocr, log)),
     conversations: shutdown.add(openMarkStore(layout.conversations, nowMs)),
     replyOrder,
     gateways: shutdown.add(watchGateways(cluster, ledger)),
@@ -348,7 +354,7 @@ function buildRequestHandler(deps: Deps, shutdown: ShutdownStack): CallMain {
     uploadLinks: (request) => issueUploadLinks(linkPorts, request),
     importFoundKeys: createFoundKeyImporter(deps),
     timeStamp: createTimeStampProvider(deps),
-    readDocuments: shutdown.add(lazyDocumentProcesses(deps.settings.protect.ocr, deps.log)).read,
+    readDocuments: deps.documents.read,
     lookUpTls: createTlsLookup(deps),
     challenges: createChallengeHandler({ ...deps, waitForModels: () => catchUp(deps) }),
     findListenerOrganisation: createListenerOrganisationLookup(deps.settings),

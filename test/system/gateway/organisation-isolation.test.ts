@@ -219,7 +219,9 @@ function probes(things: Things): Record<string, (object | undefined)[]> {
   };
   const withoutInput =
     `status.counters queue.held queue.previewSettings approvals.list approvals.policy people.domains directory.names deputies.list
-    policy.conditions pdf.templates tokens.list tokens.scopes organisations.list`.split(/\s+/);
+    policy.conditions policy.checkOcr pdf.templates tokens.list tokens.scopes organisations.list`.split(
+      /\s+/,
+    );
   return {
     ...Object.fromEntries(withoutInput.map((name) => [name, [undefined]])),
     'reports.monthly': [{}, { organisation }],

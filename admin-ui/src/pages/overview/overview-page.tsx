@@ -37,6 +37,7 @@ export function OverviewPage() {
   const session = useSession();
   const [range, setRange] = useState<Period>('7d');
   const query = useQuery(trpc.status.overview.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
+  const ocr = useQuery(trpc.status.ocr.queryOptions(undefined, { staleTime: 0 }));
   const hasSummary = can('reports.summary');
   const summary = useQuery(
     trpc.reports.summary.queryOptions(
@@ -55,6 +56,7 @@ export function OverviewPage() {
           <Stack gap="md">
             {!query.error && <Health overview={overview} />}
             <AlertList alerts={overview.alarms} collapsed />
+            <AlertList alerts={ocr.data ?? []} collapsed />
             <PendingNotice />
             {can('publicRoots.configure') && <PublicRootsNotice onlyIfNotSetUp />}
             {session.mailbox && can('setup.carryOut') && <SetupOffer />}

@@ -182,7 +182,7 @@ function PublishDialog({ state, action: { name, version }, onClose }: DraftDialo
   const comparison = useComparison(version);
   const check = useConfigurationCheck(draft?.book);
   const isWeaker = comparison.data !== undefined && losesProtection(comparison.data);
-  const hasProblems = check.data?.some(({ item }) => item !== 'signatures') === true;
+  const hasProblems = check.data?.some(({ item }) => item !== undefined && item !== 'signatures') === true;
   return (
     <ReasonDialog
       size="lg"

@@ -18,7 +18,7 @@ export const commands: Commands = {
   status: command({
     summary: 'Show the health of this gateway and what needs attention',
     details:
-      'Also sums up each other gateway of the cluster. Exits with 1 if an alert is active on this one.',
+      'Also sums up each other gateway of the cluster, and shows whether OCR works if a content rule is published. Exits with 1 if an alert is active on this one.',
     async run(context) {
       const { api, layout, print } = context;
       if (isWebmailOnly(layout)) return (await import('./webmail-only.ts')).showWebmailOnly(context);
@@ -30,16 +30,19 @@ export const commands: Commands = {
         spool.freeBytes < spool.freeBytesMin ? 'changes may fail: the disk is full' : 'accepts changes';
       // This comes from the event log. The rest of the status matters most when the log is unavailable.
       const masterKey = log && (await fetchMasterKey(api).catch(nullIfFailed));
-      const otherGateways =
-        status.cluster && (await api.status.otherGateways.query({ topic: 'status' }).catch(nullIfFailed));
+      const [otherGateways, ocr] = await Promise.all([
+        status.cluster && api.status.otherGateways.query({ topic: 'status' }).catch(nullIfFailed),
+        api.status.ocr.query().catch(nullIfFailed),
+      ]);
       print(
-        { ...overview, otherGateways: otherGateways ?? [], keyHome: masterKey }, // legacy name
+        { ...overview, otherGateways: otherGateways ?? [], ocr, keyHome: masterKey }, // legacy name
         `${status.node} (${status.hostname}), Sealgate ${status.version}`,
         table(status.processes, { process: (p) => p.name, state: (p) => p.state, '': (p) => p.detail }),
         `log    ${log ? `position ${log.head}, ${log.writable ? changes : `no changes can be made: ${log.reason}`}` : 'unreachable'}`,
         masterKey && indent('key    ', formatMasterKeyStatus(masterKey)),
         `spool  ${spool.waiting} being processed, ${spool.held} quarantined`,
         `queue  ${queue.waiting} waiting, ${queue.deferred} deferred`,
+        ocr?.length === 0 ? 'ocr    on' : ocr?.map(({ sentence }) => `ocr    ${printable(sentence)}`),
         copies &&
           `copies ${copies.mirrored} messages have a second copy, ${copies.unmirrored} have none; ${copies.held} copies kept for other gateways, ${copies.adopted} messages taken over since the last start`,
         copies?.duplicates.ids.map(

@@ -10,6 +10,7 @@ import type { Api, Output } from '#node/admin/client/api.ts';
 import { formatRuleSource } from '#node/admin/features/policy/rules/rule-source.ts';
 import { readConfigText } from '#node/platform/config/read-config-text.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
+import { formatAlertLines } from '../core/alert-lines.ts';
 import {
   arg,
   type Commands,
@@ -291,14 +292,16 @@ export const commands: Commands = {
       const { name: rule, monitor, position } = added[0]!;
       const { findTemplateUpdates } = await import('#domain/policy/templates/template-updates.ts');
       const updates = findTemplateUpdates(book).filter((update) => update.template === template);
+      const findings = template === 'conversation' ? [] : await api.policy.checkOcr.query();
       print(
-        { saved: true, rule, position },
+        { saved: true, rule, position, findings },
         added.map(
           (entry) =>
             `added '${printable(entry.name)}' to the draft as rule ${entry.position}${entry.monitor ? ', in monitor mode' : ''}`,
         ),
         `To ${monitor ? 'start counting its matches' : 'apply it'}, run sealgate policy publish.`,
         describeTemplateUpdates(updates, organisation),
+        formatAlertLines(findings),
       );
     },
   }),

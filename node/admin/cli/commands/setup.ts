@@ -87,7 +87,14 @@ export const commands: Commands = {
           yaml.problems.map(({ line, message }) => `${file}:${line}: ${message}`).join('\n'),
         );
       await api.setup.answer.mutate({ answers: yaml.value as Input<'setup.answer'>['answers'] });
-      print({ done: true }, 'saved; test them with: sealgate setup check');
+      const { encryption } = await api.setup.state.query();
+      const choosesContent = encryption && !encryption.always && encryption.content.length > 0;
+      const findings = choosesContent ? await api.policy.checkOcr.query() : [];
+      print(
+        { done: true, findings },
+        'saved; test them with: sealgate setup check',
+        formatAlertLines(findings),
+      );
     },
   }),
 

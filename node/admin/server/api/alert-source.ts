@@ -195,6 +195,7 @@ const KINDS: Readonly<Record<AlertCode, AlertKind>> = {
   'domain-no-route': gatewayAlert('/mail-flow/routes', 'routes list'),
   'demo-rules': clusterAlert('/rules', 'policy show'),
   'signature-untrusted': clusterAlert('/rules'),
+  'ocr-off': gatewayAlert('/'),
   'mails-waiting': gatewayAlert('/mails/held'),
   'facts-waiting': gatewayAlert('/cluster'),
   'mails-uncopied': gatewayAlert('/cluster', 'cluster'),

@@ -1,8 +1,8 @@
 /**
  * Serves the outline (domain/mail/quarantine/message-outline.ts) and the preview of a quarantined message to the admin API. Messages are parsed
  * one at a time in a dedicated worker, because they may have been quarantined for crashing workers. Content leaves this process
- * only through preview-gate.ts. The same socket serves the calls in spool-commands.ts, archive-calls.ts and
- * action-calls.ts.
+ * only through preview-gate.ts. The same socket serves the calls in spool-commands.ts, archive-calls.ts,
+ * action-calls.ts and ocr-state.ts.
  *
  * Errors: `unknown` if the message is not quarantined, `unreadable` if its file or structure cannot be read, `not-allowed` if a
  * preview is refused.
@@ -12,6 +12,7 @@ import { existsSync } from 'node:fs';
 import { Lock } from '#domain/kernel/lock.ts';
 import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts';
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
+import type { OcrCalls } from '#node/formats/inspection/ocr-state.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -34,7 +35,7 @@ export function serveQuarantine(
   layout: Layout,
   pool: WorkerPool<OutlineJob, MessageOutline> & WorkerPool<PreviewJob, MessagePreview>,
   authorizePreview: PreviewGate,
-  otherCalls: SpoolCalls & ArchiveClient & OfflineActionCalls,
+  otherCalls: SpoolCalls & ArchiveClient & OfflineActionCalls & OcrCalls,
   log: Log,
 ): Promise<IpcServer> {
   const lock = new Lock();

@@ -6,6 +6,7 @@ import { api } from '#ui/api/client.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { dialogTexts, FormDialog } from '#ui/components/form-dialog.tsx';
 import { Hint } from '#ui/components/text.tsx';
+import { OcrWarning } from '#ui/pages/system/alerts/ocr-warning.tsx';
 import { uniqueName } from './rule-templates.ts';
 import type { TemplateUpdate } from './template-update.tsx';
 import type { Draft } from './use-draft.ts';
@@ -59,6 +60,7 @@ export function AddContentTemplate({ draft, updates }: { draft: Draft; updates: 
               onChange={(event) => setEncryptUnreadable(event.currentTarget.checked)}
             />
           )}
+          <OcrWarning />
         </FormDialog>
       )}
     </>

@@ -97,11 +97,13 @@ export const encryptionQuestion: Question<FieldName> = {
 
   fields(values, state) {
     const isSelective = !values.always;
+    const searchesContent = isSelective && CONTENT_CATEGORIES.some((name) => values[name]);
     return [
       { name: 'when', type: 'heading' },
       checkbox('always'),
       ...(isSelective ? [checkbox('keyword'), ...CONTENT_CATEGORIES.map(checkbox)] : []),
-      isSelective && CONTENT_CATEGORIES.some((name) => values[name]) && checkbox('encryptUnreadable'),
+      searchesContent && checkbox('encryptUnreadable'),
+      searchesContent && { name: 'ocr', type: 'ocrWarning' },
       isSelective && textField('senders', ['encryption.senders'], { isRequired: false }),
       isSelective && radioField('otherMail', ['unchanged', 'encrypt-if-possible']),
       radioField('withoutKey', ['webmail-email', 'webmail-sms', 'webmail-password', 'pdf', 'bounce']),

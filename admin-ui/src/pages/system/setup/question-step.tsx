@@ -12,6 +12,7 @@ import { SelectField } from '#ui/components/select-field.tsx';
 import { timeZoneOptions } from '#ui/components/time-zone.ts';
 import { useAction } from '#ui/components/use-action.ts';
 import { type Form, useForm } from '#ui/components/use-form.ts';
+import { OcrWarning } from '../alerts/ocr-warning.tsx';
 import { Findings } from './findings.tsx';
 import { CHECKED, type Field, findInvalidFields, type Question, type StepValues } from './question.ts';
 import type { SetupState, StepProps } from './use-setup.ts';
@@ -87,6 +88,7 @@ function QuestionField({ field, state, value, onChange, error }: QuestionFieldPr
   const { t, i18n } = useTranslation();
   const { name, choices = [], isRequired = false } = field;
   const optionalText = (key: string): string | undefined => (i18n.exists(key) ? t(key) : undefined);
+  if (field.type === 'ocrWarning') return <OcrWarning />;
   if (field.type === 'notice')
     return <Notice tone={field.tone ?? 'calm'}>{t(`setup.${name}`, { name: state.authority.name })}</Notice>;
   const texts = { label: t(`setup.field.${name}`), description: optionalText(`setup.help.${name}`) };

@@ -12,7 +12,15 @@ export const CHECKED = 'yes';
 /** Its texts are `setup.field.<name>`, `setup.help.<name>`, `setup.problem.<name>` and `setup.choice.<value>`. */
 export interface Field {
   readonly name: string;
-  readonly type: 'text' | 'checkbox' | 'radio' | 'language' | 'timeZone' | 'heading' | 'notice';
+  readonly type:
+    | 'text'
+    | 'checkbox'
+    | 'radio'
+    | 'language'
+    | 'timeZone'
+    | 'heading'
+    | 'notice'
+    | 'ocrWarning';
   readonly choices?: readonly string[];
   /** The answers that it fills, such as `mailServer.host`. */
   readonly paths?: readonly string[];

@@ -46,6 +46,7 @@ export function scopedServices(
       tokens: services.tokens, // Its procedures check the caller's organisation.
       disclose: services.disclose,
       guard: services.guard,
+      ocr: { listFindings: services.ocr.listFindings, checkRuleSet: services.ocr.checkRuleSet },
       queue: scopedQueue(services.queue, scope),
       logSettings: { get: services.logSettings.get },
       preview: {

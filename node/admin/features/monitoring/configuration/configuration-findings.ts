@@ -35,6 +35,11 @@ export interface ConfigurationFinding extends Alert {
   readonly item: (typeof FINDING_ITEMS)[Finding['code']];
 }
 
+/** Without `item`, it is not on the checklist (ocr-check.ts). */
+export interface RuleSetFinding extends Alert {
+  readonly item?: ConfigurationFinding['item'];
+}
+
 /** What is about to change. Anything absent stays as it is. */
 export interface PlannedConfiguration {
   readonly ruleSet?: RuleSet | undefined;

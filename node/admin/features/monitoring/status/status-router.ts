@@ -40,6 +40,13 @@ export const statusRouter = router({
         throw new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow this' });
       return ctx.services.gatewayCounts.list(input);
     }),
+  /** The findings about OCR on all gateways, which are not alerts. Empty if it works; null if no published rule needs it. */
+  ocr: queryProcedure({
+    access: 'signed-in',
+    scope: 'gateway',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.ocr.checkPublished()),
   overview: queryProcedure({
     access: 'signed-in',
     scope: 'gateway',

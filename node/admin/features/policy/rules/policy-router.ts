@@ -20,6 +20,7 @@ import { findTemplateUpdates, type TemplateUpdate } from '#domain/policy/templat
 import de from '#locales/de/conditions.json' with { type: 'json' };
 import en from '#locales/en/conditions.json' with { type: 'json' };
 import nl from '#locales/nl/conditions.json' with { type: 'json' };
+import type { RuleSetFinding } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
 import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
@@ -174,7 +175,7 @@ export const policyRouter = router({
     .input(z.strictObject({ organisation }))
     .query(({ ctx, input }) => ctx.services.policy.routes(input)),
 
-  /** Checks whether a recipient without a key can open what the rule set sends through this gateway. Saves nothing. */
+  /** Checks whether a recipient without a key can open what the rule set sends through this gateway, and OCR for its content rules. Saves nothing. */
   check: queryProcedure({
     access: 'rules',
     scope: 'organisation',
@@ -184,8 +185,18 @@ export const policyRouter = router({
     .input(z.strictObject({ organisation, book: ruleSetSchema, planned: plannedSettings.optional() }))
     .mutation(async ({ ctx, input }) => {
       requireValidRuleSet(input.book);
-      return ctx.services.policy.check(input);
+      const { policy, ocr } = ctx.services;
+      const findings: RuleSetFinding[] = await policy.check(input);
+      return findings.concat(await ocr.checkRuleSet(input.book));
     }),
+
+  /** Warns of the gateways on which a content rule would work without OCR, with the cause and remedy. */
+  checkOcr: queryProcedure({
+    access: 'signed-in',
+    scope: 'organisation',
+    supportsPastView: false,
+    discloses: 'nothing',
+  }).query(({ ctx }) => ctx.services.ocr.listFindings()),
 
   /** Parses YAML into a rule set, or returns the problems with their line numbers. */
   checkSource: queryProcedure({

@@ -5,6 +5,7 @@ import { isIP } from 'node:net';
 import { type Answers, firstRunDecider, firstRunStream } from '#domain/admin/setup/first-run.ts';
 import { toRuleChoices } from '#domain/admin/setup/saved-choices.ts';
 import { DEFAULT_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
+import type { OcrCheck } from '#node/admin/features/monitoring/configuration/ocr-check.ts';
 import { uniqueHostnames } from '#node/admin/features/system/endpoints/gateway-endpoints.ts';
 import {
   type GatewaysDeps,
@@ -37,7 +38,7 @@ import { formatServerName, type Server, submitMessage } from './probe-server.ts'
 import { DEFAULT_SETTINGS, listMailDomains, planSetup, readCurrentCa } from './setup-plan.ts';
 import type { SentTestMail, SetupPlan, SetupState } from './setup-types.ts';
 
-type SetupDeps = ApplyPlanDeps & CheckDeps & GatewaysDeps;
+type SetupDeps = ApplyPlanDeps & CheckDeps & GatewaysDeps & { readonly ocr: Pick<OcrCheck, 'checkRuleSet'> };
 
 /** Normalises the answers, and rejects invalid ones at their own step rather than at the end. */
 function validateAnswers(answers: Answers): Answers {
@@ -125,8 +126,12 @@ export function setupService(deps: SetupDeps) {
         testRecipient: partner ? parseAddressInput(partner) : null,
       });
     },
-    plan: async ({ leaveTryOut }: { leaveTryOut: boolean }): Promise<SetupPlan> =>
-      (await planSetup(deps, await readFirstRun(), leaveTryOut)).plan,
+    async plan({ leaveTryOut }: { leaveTryOut: boolean }): Promise<SetupPlan> {
+      const { plan, ruleSet } = await planSetup(deps, await readFirstRun(), leaveTryOut);
+      const plannedRuleSet = ruleSet ?? models.policy.published?.book;
+      const ocrFindings = plannedRuleSet ? await deps.ocr.checkRuleSet(plannedRuleSet) : [];
+      return { ...plan, problems: [...plan.problems, ...ocrFindings] };
+    },
     apply: async ({ leaveTryOut }: { leaveTryOut: boolean }, actor: Actor): Promise<SettingsOutcome> =>
       applyPlan(deps, await planSetup(deps, await readFirstRun(), leaveTryOut), actor),
     /** Submits it to the mail server of the sender's domain or, in demo mode, to the gateway itself. */

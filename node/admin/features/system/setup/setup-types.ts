@@ -4,7 +4,7 @@ import type { Answers } from '#domain/admin/setup/first-run.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { RuleChoices } from '#domain/policy/templates/rule-set-choices.ts';
 import type { RuleSetTemplate } from '#domain/policy/templates/template-names.ts';
-import type { ConfigurationFinding } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
+import type { RuleSetFinding } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
 import type { ScopedChange } from '#node/admin/features/system/settings/settings-types.ts';
 import type { Finding } from './findings.ts';
 
@@ -80,7 +80,7 @@ export interface SetupPlan {
   /** What is missing or will not work. */
   readonly findings: readonly Finding[];
   /** The result of the configuration check for the planned state. It does not keep the plan from being applied. */
-  readonly problems: readonly ConfigurationFinding[];
+  readonly problems: readonly RuleSetFinding[];
 }
 
 export interface SentTestMail {

@@ -72,17 +72,23 @@ async function runStandIn(t: TestContext, { needsOwnFiles, isInPath }: StandInOp
   const tesseract = createTesseract({ program: isInPath ? 'tesseract' : path, memoryMb: 100, log });
   t.after(tesseract.stop);
   const result = await (await tesseract.find())?.(SHEET);
-  return { reached: result && parseAttempts(result.output ?? assert.fail()), log: logged.join('\n') };
+  const reached = result && parseAttempts(result.output ?? assert.fail());
+  return { reached, state: await tesseract.getState(), log: logged.join('\n') };
 }
 
 for (const options of [{ isInPath: true }, {}] as const)
   it(`keeps a program given by ${'isInPath' in options ? 'name' : 'path'} from files and sockets`, async (t) => {
     if (!HAS_LANDLOCK) return t.skip('this kernel has no Landlock');
-    assert.deepEqual(await runStandIn(t, options), { reached: [], log: 'info landlock starting OCR' });
+    assert.deepEqual(await runStandIn(t, options), {
+      reached: [],
+      state: 'on',
+      log: 'info landlock starting OCR',
+    });
   });
 
 it('turns OCR off if the program works in no sandbox, and says how to turn it on', async (t) => {
-  const { reached, log } = await runStandIn(t, { needsOwnFiles: true, isInPath: true });
+  const { reached, state, log } = await runStandIn(t, { needsOwnFiles: true, isInPath: true });
+  assert.equal(state, 'noSandbox');
   assert.equal(reached, undefined);
   assert.match(log, /^warn - OCR is off: .* set protect\.ocr to its full path$/);
 });
