@@ -8,6 +8,7 @@ import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { subjectTopicKey } from '#domain/mail/thread-keys.ts';
 import { OVERRIDES } from '#domain/policy/overrides.ts';
 import { CONVERSATION_MARK } from '#domain/policy/planning/conversation-marks.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
@@ -83,9 +84,11 @@ async function send(ruleSet: RuleSet, { sender, text }: Sample, options: Options
   const plans = planMessage(mail, () => policy.ruleSet);
   const {
     end,
+    reasons,
     copies: [copy],
   } = plans[0]!;
-  if (!copy) return { end, method: end.kind, original, sent: '' };
+  const trace = reasons.map(formatReason).join('\n');
+  if (!copy) return { end, trace, method: end.kind, original, sent: '' };
   const version = { octets: mail.octets, entity: mail.entity, verdict: NO_PROTECTION, isUnwrapped: false };
   const group = {
     index: 0,
@@ -103,7 +106,7 @@ async function send(ruleSet: RuleSet, { sender, text }: Sample, options: Options
     { callMain, keys: { mac: () => assert.fail('no status') } },
   );
   const sent = Buffer.from(concatChunks(octets.chunks())).toString().replaceAll('=\r\n', '');
-  return { end, method: copy.protection.encrypt ?? copy.protection.sign, original, sent };
+  return { end, trace, method: copy.protection.encrypt ?? copy.protection.sign, original, sent };
 }
 
 describe('a bounce', () => {
@@ -220,6 +223,12 @@ describe('an out-of-office reply', () => {
       assert.equal(method, null);
       assert.doesNotMatch(sent, PROTECTED_TEXT);
     }
+  });
+
+  it('that matches a content rule has a trace which says that the content was not sent', async () => {
+    const { trace, sent } = await send(HOSPITAL, sieveReply(`${AWAY} NHS number 943 476 5919`));
+    assert.doesNotMatch(sent, /943/);
+    assert.match(trace, /content are left out, and only a standard notice is sent.*NHS number × 1/s);
   });
 
   it('from an Exchange server that does not name its source is known by its subject', async () => {
