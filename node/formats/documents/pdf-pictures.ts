@@ -1,20 +1,30 @@
 /**
  * Examines the pictures of a PDF in two passes. The first finds their places while the text is read. The second decodes those
- * that their places do not settle, and hands over the scans and screenshots.
+ * that their places do not settle, and hands over the scans and screenshots. With OCR, it hands over every picture with print,
+ * and one that it could not examine makes the file unreadable.
  */
 import type { PDFDocumentProxy, PDFPageProxy } from 'unpdf/pdfjs';
 import { area, getPageGeometry, readDrawing } from './pdf-drawing.ts';
+import { listPictureIds } from './pdf-picture-ids.ts';
 import { measurePrint } from './pdf-print.ts';
-import { encodeRaster, paintRaster, type Raster } from './pdf-raster.ts';
-import { fillsCentre, findRegions, type Region, TITLE_SIZE_MIN } from './pdf-regions.ts';
+import { encodeRaster, listPaintedIds, paintRaster, type Raster } from './pdf-raster.ts';
+import {
+  fillsCentre,
+  findRegions,
+  findSmallRegions,
+  isMostlyIn,
+  REGIONS_MAX,
+  type Region,
+  TITLE_SIZE_MIN,
+} from './pdf-regions.ts';
 import type { TextRun } from './pdf-runs.ts';
 import {
   countPagesNeeded,
   findLetterhead,
-  hasPrint,
   isBare,
   isCertainScan,
   isDensePrint,
+  isFigure,
   isScan,
   isScreenshot,
   isStrip,
@@ -33,16 +43,20 @@ interface PicturePage extends PageFacts {
   readonly number: number;
   /** The largest picture that may be decoded on this page. */
   readonly pixelsMax: number;
+  /** The pictures that cannot be scans or screenshots going by their size. They are examined only with OCR. */
+  readonly figures: readonly Region[];
+  /** No earlier page has a picture in one of the same places. */
+  readonly hasNewPlace: boolean;
 }
 
-/** As a share of the page. Beside text, a smaller picture is ignored unless it is a strip. */
+/** As a share of the page. Beside text, a smaller picture is only a figure, unless it is a strip. */
 const SCREENSHOT_MIN = 0.02;
 /** The numbers that describe paths. A glyph takes about 100, and a logo may take thousands. */
 const PATH_NUMBERS_MIN = 1_000;
 const PATH_NUMBERS_MIN_WITH_TEXT = 30_000;
 const FULL_PAGE_CHARACTERS = 1_000;
-/** More would use up the message's time for OCR. */
-const FIGURES_MAX = 8;
+/** Further pictures on a page are only figures. */
+const LARGEST_REGIONS = 16;
 
 /** A4 at 600 dpi. PDF.js decodes all the pictures of a page at once, so they share this. */
 const PAGE_PIXELS_MAX = 36_000_000;
@@ -52,18 +66,29 @@ const DECODING_MS_MAX = 4_000;
 const FIGURES_MS_MAX = 1_500;
 /** After this long for the whole file, decoding stops, and pages that are full of text are not searched for pictures. */
 const FILE_MS_MAX = 8_000;
+/** With OCR, figures are decoded until the file has taken this long. The process is stopped after 20 seconds. */
+const FILE_MS_MAX_WITH_OCR = 14_000;
+
+/** A certain scan need not be decoded to be reported. */
+const isExamined = ({ regions, figures, print }: PicturePage): boolean =>
+  [...regions, ...figures].every((region) => print.has(region) || isCertainScan(region));
 
 export class PdfPictures {
+  readonly #bytes: Buffer;
   readonly #context: ReaderContext;
   readonly #start = process.cpuUsage();
   readonly #pages: PicturePage[] = [];
   readonly #handedOver = new Set<Region>();
-  #figures = 0;
+  readonly #places = new Set<string>();
+  readonly #decodedIds = new Set<number>();
+  #storedIds: ReadonlySet<number> | undefined;
+  #hasSkippedPages = false;
   #filledPages = 0;
   /** How many pages the document needs for its bare pages to count as illustrations. */
   #pagesNeeded = 0;
 
-  constructor(context: ReaderContext) {
+  constructor(bytes: Buffer, context: ReaderContext) {
+    this.#bytes = bytes;
     this.#context = context;
   }
 
@@ -76,7 +101,10 @@ export class PdfPictures {
     if (characters > 0) this.#filledPages += 1;
     const { matrix, clip } = getPageGeometry(page);
     const isLate = this.#usedMs() > FILE_MS_MAX;
-    if (isLate && characters >= FULL_PAGE_CHARACTERS && fillsCentre(runs, clip, matrix)) return;
+    if (isLate && characters >= FULL_PAGE_CHARACTERS && fillsCentre(runs, clip, matrix)) {
+      this.#hasSkippedPages = true;
+      return;
+    }
     const { skipped, pathNumbers, hasPattern, hasInvisibleText } = await readDrawing(page);
     const hasTitle = runs.some(({ size }) => size >= TITLE_SIZE_MIN);
     const mayHaveOutlinedText =
@@ -85,35 +113,78 @@ export class PdfPictures {
         : characters < SCAN_CHARACTERS && pathNumbers >= PATH_NUMBERS_MIN_WITH_TEXT;
     if (mayHaveOutlinedText && hasTitle) this.#pagesNeeded += REPORT_PAGES_MIN - 1;
     else if (mayHaveOutlinedText) this.#context.reportUnreadable('no-text');
-    // A strip at the edge is stationery, which would use up the figures if it were read on every page.
+    // A strip at the edge is stationery.
     const mayHavePrint = (region: Region): boolean =>
       region.share >= SCREENSHOT_MIN || (isStrip(region) && (page.pageNumber === 1 || !region.isAtEdge));
-    const regions = findRegions(skipped, runs, clip, matrix).filter(
-      (region) => (characters === 0 || mayHavePrint(region)) && !isUnderText(region, hasInvisibleText),
-    );
-    if (regions.length === 0) return;
+    const found = findRegions(skipped, runs, clip, matrix);
+    const regions = found
+      .slice(0, LARGEST_REGIONS)
+      .filter(
+        (region) => (characters === 0 || mayHavePrint(region)) && !isUnderText(region, hasInvisibleText),
+      );
+    const figures = this.#context.hasOcr
+      ? this.#selectFigures(
+          [...found, ...findSmallRegions(skipped, runs, clip, matrix)],
+          regions,
+          hasInvisibleText,
+        )
+      : [];
+    if (regions.length + figures.length === 0) return;
     if (characters === 0) this.#filledPages += 1;
     const largePictures = skipped.filter((box) => area(box) >= SCREENSHOT_MIN * area(clip)).length;
     const pixelsMax = Math.max(
       PICTURE_PIXELS_MIN,
       PAGE_PIXELS_MAX / 2 ** Math.ceil(Math.log2(largePictures || 1)),
     );
-    this.#pages.push({ number: page.pageNumber, pixelsMax, characters, hasTitle, regions, print: new Map() });
+    const knownPlaces = this.#places.size;
+    for (const { box } of [...regions, ...figures])
+      this.#places.add(Object.values(box).map(Math.round).join());
+    this.#pages.push({
+      number: page.pageNumber,
+      pixelsMax,
+      characters,
+      hasTitle,
+      regions,
+      figures,
+      hasNewPlace: this.#places.size > knownPlaces,
+      print: new Map(),
+    });
+  }
+
+  /** Leaves out what is examined as a part of another region, and the pieces of a scan with a text layer. */
+  #selectFigures(
+    candidates: readonly Region[],
+    regions: readonly Region[],
+    hasInvisibleText: boolean,
+  ): Region[] {
+    if (regions.some(isCertainScan)) return [];
+    if (candidates.length >= REGIONS_MAX) this.#context.reportUnreadable('no-text');
+    const examined = regions.filter(({ share }) => share < PAGE_SIZED_MIN);
+    const figures: Region[] = [];
+    for (const region of candidates) {
+      const hasTextLayer = hasInvisibleText && region.textBoxes.length > 0;
+      if (region.share >= PAGE_SIZED_MIN || hasTextLayer || isUnderText(region, hasInvisibleText)) continue;
+      if (![...examined, ...figures].some(({ box }) => isMostlyIn(region.box, box))) figures.push(region);
+    }
+    return figures;
   }
 
   /** Call after the last page. */
   async report(open: PdfOpener): Promise<void> {
     const deadlineMs = Math.min(FILE_MS_MAX, this.#usedMs() + DECODING_MS_MAX);
     // The time may not suffice for all pages. Possible scans come first, then possible screenshots.
-    const pages = this.#pages.toSorted((a, b) => b.regions[0]!.share - a.regions[0]!.share);
+    const pages = this.#pages.toSorted((a, b) => (b.regions[0]?.share ?? 0) - (a.regions[0]?.share ?? 0));
     const mayHaveScan = (page: PicturePage): boolean =>
       isBare(page) || page.regions.some((region) => mayBeScan(region, this.#isReport));
     await this.#decodePages(pages.filter(mayHaveScan), open, deadlineMs);
-    await this.#decodePages(
-      pages.filter((page) => page.print.size === 0 && !mayHaveScan(page)),
-      open,
-      this.#isReport ? Math.min(deadlineMs, this.#usedMs() + FIGURES_MS_MAX) : deadlineMs,
-    );
+    const remaining = pages.filter((page) => page.print.size === 0);
+    if (this.#context.hasOcr) await this.#decodeFigures(remaining, open);
+    else
+      await this.#decodePages(
+        remaining.filter((page) => !mayHaveScan(page)),
+        open,
+        this.#isReport ? Math.min(deadlineMs, this.#usedMs() + FIGURES_MS_MAX) : deadlineMs,
+      );
     for (const page of pages) {
       const scans = page.regions.filter((region) => isScan(region, page, this.#isReport));
       if (scans.some((region) => !this.#handedOver.has(region)) || this.#mayHideScreenshot(page))
@@ -123,21 +194,51 @@ export class PdfPictures {
     if (this.#pagesNeeded >= Math.max(1, this.#filledPages)) this.#context.reportUnreadable('no-text');
   }
 
-  /** In a short document, a picture that was not decoded is not assumed to be harmless. */
-  #mayHideScreenshot({ regions, print }: PicturePage): boolean {
+  /** New places come first, so that a logo need not be decoded on every page. */
+  async #decodeFigures(remaining: readonly PicturePage[], open: PdfOpener): Promise<void> {
+    const pages = remaining.filter(
+      ({ regions }) => !regions.some((region) => mayBeScan(region, this.#isReport)),
+    );
+    const withNewPlace = pages.filter((page) => page.hasNewPlace);
+    const others = pages.filter((page) => !page.hasNewPlace);
+    await this.#decodePages(withNewPlace, open, FILE_MS_MAX_WITH_OCR);
+    await this.#decodePages(others, open, FILE_MS_MAX_WITH_OCR, (page) => this.#isRepetition(page));
+    if (this.#hasSkippedPages && !this.#hasDecodedAll()) this.#context.reportUnreadable('no-text');
+  }
+
+  #hasDecodedAll(): boolean {
+    this.#storedIds ??= listPictureIds(this.#bytes);
+    return this.#storedIds.size === this.#decodedIds.size && this.#storedIds.isSubsetOf(this.#decodedIds);
+  }
+
+  /** The page can only show pictures that were examined on other pages. */
+  #isRepetition(page: PicturePage): boolean {
+    return !page.hasNewPlace && this.#hasDecodedAll();
+  }
+
+  /** With OCR, and in a short document, a picture that was not decoded is not assumed to be harmless. */
+  #mayHideScreenshot(page: PicturePage): boolean {
+    if (this.#context.hasOcr) return !isExamined(page) && !this.#isRepetition(page);
     if (this.#isReport || this.#context.isPreview) return false;
-    return regions.some(
+    return page.regions.some(
       (region) =>
-        !print.has(region) &&
+        !page.print.has(region) &&
         !region.isAtEdge &&
         region.characters < SCAN_CHARACTERS &&
         !isCertainScan(region),
     );
   }
 
-  async #decodePages(pages: readonly PicturePage[], open: PdfOpener, deadlineMs: number): Promise<void> {
+  async #decodePages(
+    pages: readonly PicturePage[],
+    open: PdfOpener,
+    deadlineMs: number,
+    isSettled: (page: PicturePage) => boolean = () => false,
+  ): Promise<void> {
     const isWanted = (page: PicturePage): boolean =>
-      this.#usedMs() < deadlineMs && page.regions.some((region) => this.#needsPixels(region, page));
+      this.#usedMs() < deadlineMs &&
+      !isSettled(page) &&
+      [...page.regions, ...page.figures].some((region) => this.#needsPixels(region, page));
     for (const [pixelsMax, group] of Map.groupBy(pages, (page) => page.pixelsMax)) {
       if (!group.some(isWanted)) continue;
       await open(pixelsMax, async (pdf) => {
@@ -149,7 +250,7 @@ export class PdfPictures {
 
   async #decodePage(proxy: PDFPageProxy, page: PicturePage): Promise<void> {
     const drawing = await readDrawing(proxy);
-    for (const region of page.regions) {
+    for (const region of [...page.regions, ...page.figures]) {
       const raster = this.#needsPixels(region, page) ? await paintRaster(proxy, drawing, region.box) : null;
       if (raster === null) continue;
       page.print.set(
@@ -158,26 +259,25 @@ export class PdfPictures {
       );
       this.#handOver(region, page, raster);
     }
+    if (this.#context.hasOcr && isExamined(page))
+      for (const id of await listPaintedIds(proxy, drawing)) this.#decodedIds.add(id);
     proxy.cleanup();
   }
 
   #needsPixels(region: Region, page: PicturePage): boolean {
     if (isCertainScan(region)) return this.#context.wantsPicture(true);
     if (isBare(page) || mayBeScan(region, this.#isReport)) return true;
-    return region.characters < SCAN_CHARACTERS && this.#context.wantsPicture(false);
+    return (this.#context.hasOcr || region.characters < SCAN_CHARACTERS) && this.#context.wantsPicture(false);
   }
 
   #handOver(region: Region, page: PicturePage, raster: Raster): void {
     const isPageSized = isScan(region, page, this.#isReport);
-    if (!this.#context.wantsPicture(isPageSized)) return;
-    const isFigure = region.share < PAGE_SIZED_MIN && (isStrip(region) || hasPrint(region, page));
-    if (isPageSized || (isScreenshot(region, page) && (!this.#isReport || isDensePrint(region, page)))) {
+    const mustBeCleared = isScreenshot(region, page) && (!this.#isReport || isDensePrint(region, page));
+    if ((isPageSized || mustBeCleared) && this.#context.wantsPicture(isPageSized)) {
       this.#context.readPicture(encodeRaster(raster), isPageSized);
       this.#handedOver.add(region);
-    } else if (isFigure && this.#figures < FIGURES_MAX) {
+    } else if (this.#context.hasOcr && !isPageSized && isFigure(region, page))
       this.#context.readFigure(encodeRaster(raster));
-      this.#figures += 1;
-    }
   }
 
   #usedMs(): number {

@@ -25,6 +25,8 @@ interface DecodedPicture {
   /** `ImageKind` of PDF.js. A stencil has none. */
   readonly kind?: number;
   readonly data: Uint8Array;
+  /** Its object, such as `12R`, unless it is part of the page's content. */
+  readonly ref?: string | null;
 }
 
 const RGB_KIND = 2;
@@ -56,6 +58,12 @@ export async function paintRaster(page: PDFPageProxy, drawing: Drawing, box: Box
   const raster = { width, height, scale, pixels: new Uint8Array(width * height).fill(255) };
   for (const [picture, decoded] of layers) paintLayer(raster, box, picture, decoded);
   return raster;
+}
+
+/** The object numbers of the pictures on a page. It is 0 for a picture that has none, or that was not decoded. */
+export async function listPaintedIds(page: PDFPageProxy, drawing: Drawing): Promise<number[]> {
+  const pictures = await Promise.all(drawing.painted.map(({ source }) => resolvePicture(page, source)));
+  return pictures.map((picture) => Number.parseInt(picture?.ref ?? '0', 10));
 }
 
 /** As a binary PGM file. */

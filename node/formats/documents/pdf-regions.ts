@@ -22,7 +22,7 @@ export const BACKGROUND_TEXT_MIN = 0.12;
 const GRID_SIDE = 96;
 const REGION_SHARE_MIN = 0.002;
 /** The largest are kept. */
-const REGIONS_MAX = 16;
+export const REGIONS_MAX = 128;
 /** A picture of this share of the page is also a region of its own, since it may lie on a background. */
 const SINGLE_PICTURE_SHARE_MIN = 0.03;
 const SAME_REGION_OVERLAP_MIN = 0.9;
@@ -68,6 +68,17 @@ export function findRegions(
   });
 }
 
+/** The regions of the pictures that `findRegions` takes for a part of whatever they touch, such as a background. */
+export function findSmallRegions(
+  pictures: readonly Box[],
+  runs: readonly TextRun[],
+  page: Box,
+  pageMatrix: Matrix,
+): Region[] {
+  const small = pictures.filter((box) => area(box) < SINGLE_PICTURE_SHARE_MIN * area(page));
+  return small.length === pictures.length ? [] : findRegions(small, runs, page, pageMatrix);
+}
+
 /** Whether text runs through the middle third of the page, which a page-sized scan would cover. */
 export function fillsCentre(runs: readonly TextRun[], page: Box, pageMatrix: Matrix): boolean {
   const centre = { ...page, top: page.bottom / 3, bottom: (2 * page.bottom) / 3 };
@@ -76,7 +87,8 @@ export function fillsCentre(runs: readonly TextRun[], page: Box, pageMatrix: Mat
 }
 
 const isPhrase = (text: string): boolean => text.length > 3;
-const isMostlyIn = (inner: Box, outer: Box): boolean => area(intersect(inner, outer)) > area(inner) / 2;
+export const isMostlyIn = (inner: Box, outer: Box): boolean =>
+  area(intersect(inner, outer)) > area(inner) / 2;
 
 function placeRun({ x, y, angle, width, size }: TextRun, pageMatrix: Matrix): Box {
   const cos = Math.cos(angle);

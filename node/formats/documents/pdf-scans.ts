@@ -88,8 +88,12 @@ export const isDensePrint = (region: Region, page: PageFacts): boolean =>
 export const isStrip = ({ box }: Region): boolean =>
   box.right - box.left >= Math.max(STRIP_WIDTH_MIN, STRIP_RATIO_MIN * (box.bottom - box.top));
 
-export const hasPrint = (region: Region, page: PageFacts): boolean =>
+const hasPrint = (region: Region, page: PageFacts): boolean =>
   (page.print.get(region)?.share ?? 1) >= PRINT_MIN;
+
+/** OCR should read it, even if it is only a chart or a logo. */
+export const isFigure = (region: Region, page: PageFacts): boolean =>
+  region.share < PAGE_SIZED_MIN && (isStrip(region) || hasPrint(region, page));
 
 /** The edges of a page-sized picture, where stationery has its addresses. */
 export function findLetterhead({ box, share }: Region): Box[] {
@@ -115,7 +119,7 @@ export function isBare({ characters, regions, hasTitle, print }: PageFacts): boo
 /** A bare page counts as an illustration if the document has more than this many pages for it. */
 export function countPagesNeeded(page: PageFacts, isInReport: boolean): number {
   if (!isBare(page)) return 0;
-  const isFigure = isInReport && page.characters >= CAPTION_CHARACTERS_MIN;
-  if (!isFigure && page.regions.some((region) => hasPrint(region, page))) return REPORT_PAGES_MIN - 1;
+  const hasCaption = isInReport && page.characters >= CAPTION_CHARACTERS_MIN;
+  if (!hasCaption && page.regions.some((region) => hasPrint(region, page))) return REPORT_PAGES_MIN - 1;
   return page.hasTitle ? 1 : 2;
 }

@@ -18,7 +18,7 @@ const consoleLock = new Lock();
 
 export async function readPdf(bytes: Buffer, context: ReaderContext): Promise<void> {
   const files: Buffer[] = [];
-  const pictures = new PdfPictures(context);
+  const pictures = new PdfPictures(bytes, context);
   await consoleLock.run(async () => {
     const { warn } = console;
     console.warn = (message: unknown): void => {

@@ -201,6 +201,10 @@ class FileReaderContext implements ReaderContext {
     return this.#sink.isPreview ?? false;
   }
 
+  get hasOcr(): boolean {
+    return this.#sink.pictures?.hasOcr ?? false;
+  }
+
   write(text: string): void {
     if (this.filesOnly) return;
     for (let at = 0; at < text.length; at += 1) if (text.charCodeAt(at) > 0x20) this.#visibleCharacters += 1;
@@ -245,7 +249,7 @@ class FileReaderContext implements ReaderContext {
   }
 
   readFigure(bytes: Buffer): void {
-    this.#sink.pictures?.add(bytes, 'figure');
+    this.#handOverPicture(bytes, 'figure');
   }
 
   /** A picture is an illustration if the document has enough text for it. */

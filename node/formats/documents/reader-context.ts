@@ -15,14 +15,16 @@ export interface DocumentLimits {
 }
 
 /**
- * Where a picture is, from the most lenient judgement to the strictest. `figure`: a chart or a logo in a PDF, which is never
- * unreadable. `illustration`: in a document with plenty of text.
+ * Where a picture is, from the most lenient judgement to the strictest. `figure`: a chart or a logo in a PDF, which only has to
+ * go through OCR. `illustration`: in a document with plenty of text.
  * `inline`: in the text of a message. `attached`: a file of its own, or in a document with little text. `page`: a scanned page.
  */
 export const PICTURE_PLACEMENTS = ['figure', 'illustration', 'inline', 'attached', 'page'] as const;
 export type PicturePlacement = (typeof PICTURE_PLACEMENTS)[number];
 
 export interface PictureSink {
+  /** The text in the pictures will be recognised. */
+  readonly hasOcr: boolean;
   wants(isPageSized: boolean): boolean;
   /** Returns false if there is no room for the picture, which is then unreadable. */
   add(bytes: Buffer, placement: PicturePlacement): boolean;
@@ -50,6 +52,8 @@ export interface ReaderContext {
   /** See `DocumentSink`. */
   readonly filesOnly: boolean;
   readonly isPreview: boolean;
+  /** See `PictureSink`. */
+  readonly hasOcr: boolean;
   write(text: string): void;
   /** Text that even a scan has, such as properties, page headers and the prompts of a template. */
   writeAuxiliary(text: string): void;
@@ -65,7 +69,7 @@ export interface ReaderContext {
    * unreadable unless it is a known picture. Without `isPageSized`, the picture's own dimensions decide.
    */
   readPicture(bytes: Buffer, isPageSized?: boolean): void;
-  /** Hands over a picture that is harmless as far as its place and pixels show, only for the text that OCR may find in it. */
+  /** Hands over a picture that is harmless as far as its place and pixels show, for the text that OCR may find in it. Needs `hasOcr`. */
   readFigure(bytes: Buffer): void;
   reportUnreadable(cause: UnreadableCause): void;
   /** The bytes that may still be unpacked. */

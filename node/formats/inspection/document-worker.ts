@@ -71,7 +71,7 @@ async function respond(request: DocumentRequest): Promise<DocumentResult> {
   const scans = await Promise.all(
     task.searches.map(async ({ query, found }) => (await getMatcher(query)).scan(found)),
   );
-  const pictures = createPictureCollector();
+  const pictures = createPictureCollector(task.hasOcr ?? false);
   const unreadable = await readInto(request, {
     pictures,
     write(chunk) {

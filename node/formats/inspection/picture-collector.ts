@@ -10,12 +10,13 @@ export interface PictureCollector extends PictureSink {
   list(): FoundPicture[];
 }
 
-export function createPictureCollector(): PictureCollector {
+export function createPictureCollector(hasOcr: boolean): PictureCollector {
   const pictures = new Map<string, FoundPicture>();
   const pages = new Set<string>();
   let bytesLeft = FILE_BYTES_MAX;
   const isFull = (): boolean => pictures.size >= DOCUMENT_PICTURES_MAX || bytesLeft <= 0;
   return {
+    hasOcr,
     wants: (isPageSized) => !isFull() && !(isPageSized && pages.size >= DOCUMENT_PAGE_PICTURES_MAX),
     add(bytes, placement) {
       if (placement !== 'page' && isIcon(readDimensions(bytes))) return true;

@@ -29,6 +29,7 @@ export function createPictureJudge(
   const startMs = performance.now();
   const responses = new Map<string, DocumentResponse>();
   let usedCpuMs = 0;
+  let hasUsedOcr = false;
   let deadlineMs: number | undefined;
 
   async function read(
@@ -52,6 +53,7 @@ export function createPictureJudge(
     });
     // A cached result costs what it did at first, so that the cache cannot change a decision.
     usedCpuMs += response.cpuTimeMs;
+    hasUsedOcr ||= response.picture?.recognised !== undefined;
     if (!isPage || response.picture) responses.set(key, response);
     return response;
   }
@@ -67,11 +69,13 @@ export function createPictureJudge(
     if (size === null) return { ...identity, isReadable: isPictureReadable(placement, size, null), text: '' };
     const response = await read(key, bytes, placement);
     if (response === undefined || response.unreadable.length > 0)
-      return { ...identity, isReadable: placement === 'figure' && response === undefined, text: '' };
+      return { ...identity, isReadable: false, text: '' };
     const reading = response.picture ?? null;
+    // The time for OCR has run out. In a document, a few rows of a table would pass as the labels of a chart.
+    const hasMissedOcr = hasUsedOcr && reading !== null && reading.letters > 0 && !reading.recognised;
     return {
       ...identity,
-      isReadable: isPictureReadable(placement, size, reading),
+      isReadable: !(isInDocument && hasMissedOcr) && isPictureReadable(placement, size, reading),
       text: reading?.recognised?.text ?? '',
     };
   };

@@ -40,7 +40,7 @@ interface Lane {
 const createLane = (): Lane => ({ lock: new Lock(), pending: new Map(), waitingMessages: 0 });
 const NOTHING_RECOGNISED = { text: '', doubtfulLetters: 0, hasDoubtfulNumber: false };
 
-/** Adds the task `picture` to `readConfined`. */
+/** Adds the task `picture` to `readConfined`, and tells it whether the pictures of a document will go through OCR. */
 export function withPictureReading(
   readConfined: DocumentPort,
   tesseract: Pick<Tesseract, 'find'>,
@@ -97,6 +97,8 @@ export function withPictureReading(
 
   return async (request) => {
     const { task, bytes, limits, waitMs } = request;
+    if (task.kind === 'count' && !request.isText)
+      return readConfined({ ...request, task: { ...task, hasOcr: (await tesseract.find()) !== null } });
     if (task.kind !== 'picture') return readConfined(request);
     const lane = task.isPage || isPageSized(readDimensions(asBuffer(bytes))) ? lanes.large : lanes.small;
     const reading = await waitInLane(lane, readInLane(lane, request, task), waitMs);

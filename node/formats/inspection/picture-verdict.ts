@@ -25,7 +25,7 @@ export function isPictureReadable(
   reading: PictureReading | null,
 ): boolean {
   if (placement === 'page') return false;
-  if (placement === 'figure') return true;
+  if (placement === 'figure') return reading !== null;
   if (placement === 'illustration') {
     // Without dimensions it is a drawing or a small file, as the reader has checked.
     return reading === null ? size === null || isLogoSized(size) : isIllustrationReadable(reading);

@@ -23,7 +23,8 @@ export interface PictureReading extends PictureFeatures {
 }
 
 export type DocumentTask =
-  | { readonly kind: 'count'; readonly searches: readonly ContentSearch[] }
+  /** `hasOcr` is set by picture-readings.ts. */
+  | { readonly kind: 'count'; readonly searches: readonly ContentSearch[]; readonly hasOcr?: boolean }
   | { readonly kind: 'text'; readonly charactersMax: number }
   /** Examines a picture and recognises its text (picture-readings.ts). Without OCR, a page is not even examined. */
   | { readonly kind: 'picture'; readonly isPage: boolean; readonly allowsOcr: boolean }

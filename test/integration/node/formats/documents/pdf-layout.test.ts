@@ -8,6 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import type { ContentQuery } from '#domain/policy/content/content-query.ts';
 import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 import { readDocument } from '#node/formats/documents/read-document.ts';
+import { createPictureCollector } from '#node/formats/inspection/picture-collector.ts';
 import { examinePicture } from '#node/formats/pictures/examine-picture.ts';
 import { read } from '#test/support/node/formats/documents/read.ts';
 
@@ -19,6 +20,23 @@ async function countHits(text: string, query: Partial<ContentQuery>): Promise<ob
   const scan = (await loadContentMatcher({ words: [], patterns: [], detectors: [], ...query })).scan();
   scan.write(text);
   return { ...scan.counts() };
+}
+
+/** Returns the placement of each picture that is handed over, followed by the causes of unreadability. */
+async function collect(pdf: Buffer, hasOcr = true): Promise<string[]> {
+  const pictures = createPictureCollector(hasOcr);
+  const causes: string[] = [];
+  await readDocument(
+    pdf,
+    { ...LIMITS },
+    { text() {}, reportUnreadable: (cause) => causes.push(cause), message() {}, pictures },
+  );
+  const placements = pictures
+    .list()
+    .map(({ bytes, placement }) =>
+      (examinePicture(Buffer.from(bytes), false)?.letters ?? 0) > 150 ? placement : 'no print',
+    );
+  return [...placements, ...causes];
 }
 
 before(() => {
@@ -131,20 +149,39 @@ describe('pictures', () => {
     'screenshot-in-report': ['illustration'],
     strip: ['figure'],
     'sparse-print': ['illustration'],
+    'logo-in-report': ['figure'],
+    'rows-in-report': ['figure', 'figure'],
+    'rows-in-place-of-logo': ['figure', 'figure'],
+    'inline-rows-in-report': ['figure', 'figure'],
+    'rows-on-background': ['figure'],
+    'figures-in-report': Array(10).fill('figure'),
     cover: [],
     'text-layer': [],
   }))
-    it(`hands over what OCR should read in ${name}`, async () => {
-      const found: string[] = [];
-      const add = (bytes: Buffer, placement: string): boolean => {
-        found.push((examinePicture(bytes, false)?.letters ?? 0) > 150 ? placement : 'no print');
-        return true;
-      };
-      await readDocument(
-        load(name),
-        { ...LIMITS },
-        { text() {}, reportUnreadable: assert.fail, message() {}, pictures: { wants: () => true, add } },
-      );
-      assert.deepEqual(found, placements);
+    it(`hands over what OCR should read in ${name}`, async () =>
+      assert.deepEqual(await collect(load(name)), placements));
+
+  it('reports a figure that cannot be decoded, but only with OCR', async () => {
+    const pdf = load('jpeg-in-report');
+    const start = pdf.indexOf('\xff\xd8\xff', 0, 'latin1');
+    pdf.fill(0, start, start + 600);
+    assert.deepEqual(await collect(pdf), ['no-text']);
+    assert.deepEqual(await collect(pdf, false), []);
+  });
+
+  it('reports figures for which there was no time, but only with OCR', async (t) => {
+    t.mock.method(process, 'cpuUsage', () => ({ user: 15_000_000, system: 0 }));
+    assert.deepEqual(await collect(load('rows-in-report')), ['no-text']);
+    assert.deepEqual(await collect(load('rows-in-report'), false), []);
+  });
+
+  for (const [name, expected] of Object.entries({
+    'long-report': ['figure'],
+    'rows-in-long-report': ['figure', 'no-text'],
+  }))
+    it(`knows whether the pages that were not searched have other pictures in ${name}`, async (t) => {
+      let calls = 0;
+      t.mock.method(process, 'cpuUsage', () => ({ user: ++calls > 3 ? 9_000_000 : 0, system: 0 }));
+      assert.deepEqual(await collect(load(name)), expected);
     });
 });

@@ -128,3 +128,17 @@ write('screenshot-in-report', *[prose(20)] * 8, screenshot)
 scan.crop((60, 250, 660, 400)).save('screenshot.jpg')
 write('jpeg-screenshot', [*prose(12, 780), picture('screenshot.jpg', 60, 400, 400, 100)])
 write('scan-with-long-footer', [picture('scan.jpg'), *(text(30, 4 + 4 * line, f'{SENTENCE} {line}', 4) for line in range(18))])
+
+logo = picture(scan.crop((60, 250, 460, 330)), 60, 760, 250, 50)
+rows = scan.crop((60, 270, 420, 400))
+report = [[logo, *prose(20)]] * 12
+write('logo-in-report', *report)
+write('rows-in-report', *report, [logo, *prose(20), picture(rows, 60, 200, 144, 52)])
+write('rows-in-place-of-logo', *report, [picture(scan.crop((60, 290, 460, 370)), 60, 760, 250, 50), *prose(20)])
+inline = f'q 144 0 0 52 60 200 cm BI /W {rows.width} /H {rows.height} /CS /G /BPC 8 /F /AHx ID {rows.tobytes().hex()}> EI Q'
+write('inline-rows-in-report', *report, [logo, *prose(20), lambda pdf: pdf.addLiteral(inline)])
+write('rows-on-background', [picture(letterhead), *prose(35, 740), picture(rows, 60, 150, 144, 52)])
+write('figures-in-report', *[[*prose(20), picture(scan.crop((60, 250 + n, 460, 330 + n)), 60, 20, 250, 50)] for n in range(10)])
+write('jpeg-in-report', *[prose(20)] * 8, [*prose(12, 780), picture('screenshot.jpg', 60, 400, 160, 40)])
+write('long-report', *[[logo, *prose(40)]] * 9)
+write('rows-in-long-report', *[[logo, *prose(40)]] * 8, [logo, *prose(40), picture(rows, 60, 60, 144, 52)])

@@ -5,7 +5,7 @@ import { setImmediate } from 'node:timers/promises';
 import { createMessageLimits } from '#node/formats/inspection/limits.ts';
 import { withPictureReading } from '#node/formats/inspection/picture-readings.ts';
 import type { DocumentRequest } from '#node/formats/inspection/port.ts';
-import { findings, multipart } from '#test/support/node/formats/inspection/messages.ts';
+import { file, findings, multipart, withFiles } from '#test/support/node/formats/inspection/messages.ts';
 import { attached, pasted } from '#test/support/node/formats/inspection/picture-messages.ts';
 import { blankPicture, toPng } from '#test/support/node/formats/inspection/pictures.ts';
 
@@ -92,4 +92,24 @@ describe('reading pictures', () => {
     assert.deepEqual(await findings(message(1, 2, 3), read), []);
     assert.deepEqual(await findings(message(1, 2, 3, 4), read), ['body no-text']);
   });
+
+  for (const placement of ['figure', 'illustration'] as const)
+    it(`does not clear writing in a document's ${placement} once the time for OCR has run out`, async () => {
+      const inspect = (count: number): Promise<string[]> => {
+        const read = withPictureReading(
+          async ({ task, limits }) => {
+            const response = { unreadable: [], remainingLimits: limits, cpuTimeMs: 15_000 };
+            if (task.kind !== 'count')
+              return { ...response, examination: { isPhoto: false, isAnimated: false, letters: 60 } };
+            assert.equal(task.hasOcr, true);
+            const pictures = Array.from({ length: count }, (_, n) => ({ bytes: logo(n), placement }));
+            return { ...response, pictures };
+          },
+          { find: async () => () => assert.fail('there is nothing to recognise') },
+        );
+        return findings(withFiles(file('report.pdf', '%PDF-1.4\n')), read);
+      };
+      assert.deepEqual(await inspect(2), []);
+      assert.deepEqual(await inspect(3), ['attachments no-text']);
+    });
 });
