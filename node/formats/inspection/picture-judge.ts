@@ -71,11 +71,11 @@ export function createPictureJudge(
     if (response === undefined || response.unreadable.length > 0)
       return { ...identity, isReadable: false, text: '' };
     const reading = response.picture ?? null;
-    // The time for OCR has run out. In a document, a few rows of a table would pass as the labels of a chart.
+    // The time for OCR has run out. A few rows of a table would pass as a logo, or as the labels of a chart.
     const hasMissedOcr = hasUsedOcr && reading !== null && reading.letters > 0 && !reading.recognised;
     return {
       ...identity,
-      isReadable: !(isInDocument && hasMissedOcr) && isPictureReadable(placement, size, reading),
+      isReadable: !hasMissedOcr && isPictureReadable(placement, size, reading),
       text: reading?.recognised?.text ?? '',
     };
   };

@@ -93,14 +93,14 @@ describe('reading pictures', () => {
     assert.deepEqual(await findings(message(1, 2, 3, 4), read), ['body no-text']);
   });
 
-  for (const placement of ['figure', 'illustration'] as const)
-    it(`does not clear writing in a document's ${placement} once the time for OCR has run out`, async () => {
+  for (const placement of ['figure', 'illustration', 'inline'] as const)
+    it(`does not clear writing in a picture placed as "${placement}" once the time for OCR has run out`, async () => {
       const inspect = (count: number): Promise<string[]> => {
         const read = withPictureReading(
           async ({ task, limits }) => {
             const response = { unreadable: [], remainingLimits: limits, cpuTimeMs: 15_000 };
             if (task.kind !== 'count')
-              return { ...response, examination: { isPhoto: false, isAnimated: false, letters: 60 } };
+              return { ...response, examination: { isPhoto: false, isAnimated: false, letters: 20 } };
             assert.equal(task.hasOcr, true);
             const pictures = Array.from({ length: count }, (_, n) => ({ bytes: logo(n), placement }));
             return { ...response, pictures };
