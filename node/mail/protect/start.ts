@@ -122,6 +122,8 @@ import { createRecallHandler, findRecalledRecipients } from './webmail/sender-re
 
 /** The share of a message's time limit that scanning may use. */
 const SCAN_TIMEOUT_SHARE = 0.75;
+/** At shutdown. Documents and pictures can take longer than the supervisor waits, so their messages are left for the next start. */
+const DOCUMENTS_STOP_WAIT_MS = 5000;
 
 type Deps = Awaited<ReturnType<typeof connect>>;
 
@@ -204,6 +206,7 @@ export const start: StartProcess = async (context) => {
   shutdown.add(() => {
     reader.stop();
     dispatcher.stop();
+    setTimeout(() => void deps.documents.stop(), DOCUMENTS_STOP_WAIT_MS).unref();
     return Promise.all([jobs.stop(), quarantineServer.close(), portal?.stop(), webmail.stop()]);
   });
   return shutdown;
