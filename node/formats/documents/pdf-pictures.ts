@@ -1,6 +1,6 @@
 /**
  * Examines the pictures of a PDF in two passes. The first finds their places while the text is read. The second decodes those
- * that their places do not settle, and hands over the scans and screenshots. With OCR, it hands over every picture with print,
+ * that their places do not settle, and hands over the scans and screenshots. With OCR, it hands over every picture but a photo,
  * and one that it could not examine makes the file unreadable.
  */
 import type { PDFDocumentProxy, PDFPageProxy } from 'unpdf/pdfjs';
@@ -151,7 +151,7 @@ export class PdfPictures {
     });
   }
 
-  /** Leaves out what is examined as a part of another region, and the pieces of a scan with a text layer. */
+  /** Leaves out backgrounds, and the pieces of a scan with a text layer. */
   #selectFigures(
     candidates: readonly Region[],
     regions: readonly Region[],
@@ -159,14 +159,11 @@ export class PdfPictures {
   ): Region[] {
     if (regions.some(isCertainScan)) return [];
     if (candidates.length >= REGIONS_MAX) this.#context.reportUnreadable('no-text');
-    const examined = regions.filter(({ share }) => share < PAGE_SIZED_MIN);
-    const figures: Region[] = [];
-    for (const region of candidates) {
+    return candidates.filter((region) => {
       const hasTextLayer = hasInvisibleText && region.textBoxes.length > 0;
-      if (region.share >= PAGE_SIZED_MIN || hasTextLayer || isUnderText(region, hasInvisibleText)) continue;
-      if (![...examined, ...figures].some(({ box }) => isMostlyIn(region.box, box))) figures.push(region);
-    }
-    return figures;
+      const isBackground = region.share >= PAGE_SIZED_MIN || isUnderText(region, hasInvisibleText);
+      return !regions.includes(region) && !hasTextLayer && !isBackground;
+    });
   }
 
   /** Call after the last page. */
@@ -178,7 +175,7 @@ export class PdfPictures {
       isBare(page) || page.regions.some((region) => mayBeScan(region, this.#isReport));
     await this.#decodePages(pages.filter(mayHaveScan), open, deadlineMs);
     const remaining = pages.filter((page) => page.print.size === 0);
-    if (this.#context.hasOcr) await this.#decodeFigures(remaining, open);
+    if (this.#context.hasOcr) await this.#decodeFigures(remaining, open, deadlineMs);
     else
       await this.#decodePages(
         remaining.filter((page) => !mayHaveScan(page)),
@@ -194,15 +191,21 @@ export class PdfPictures {
     if (this.#pagesNeeded >= Math.max(1, this.#filledPages)) this.#context.reportUnreadable('no-text');
   }
 
-  /** New places come first, so that a logo need not be decoded on every page. */
-  async #decodeFigures(remaining: readonly PicturePage[], open: PdfOpener): Promise<void> {
+  /** New places come first. After `deadlineMs`, a logo is no longer decoded on every page. */
+  async #decodeFigures(
+    remaining: readonly PicturePage[],
+    open: PdfOpener,
+    deadlineMs: number,
+  ): Promise<void> {
     const pages = remaining.filter(
       ({ regions }) => !regions.some((region) => mayBeScan(region, this.#isReport)),
     );
     const withNewPlace = pages.filter((page) => page.hasNewPlace);
     const others = pages.filter((page) => !page.hasNewPlace);
     await this.#decodePages(withNewPlace, open, FILE_MS_MAX_WITH_OCR);
-    await this.#decodePages(others, open, FILE_MS_MAX_WITH_OCR, (page) => this.#isRepetition(page));
+    const isSettled = (page: PicturePage): boolean =>
+      this.#usedMs() >= deadlineMs && this.#isRepetition(page);
+    await this.#decodePages(others, open, FILE_MS_MAX_WITH_OCR, isSettled);
     if (this.#hasSkippedPages && !this.#hasDecodedAll()) this.#context.reportUnreadable('no-text');
   }
 
@@ -250,14 +253,21 @@ export class PdfPictures {
 
   async #decodePage(proxy: PDFPageProxy, page: PicturePage): Promise<void> {
     const drawing = await readDrawing(proxy);
+    const handedOver: Region[] = [];
     for (const region of [...page.regions, ...page.figures]) {
+      const whole =
+        page.figures.includes(region) && handedOver.find(({ box }) => isMostlyIn(region.box, box));
+      if (whole) {
+        page.print.set(region, page.print.get(whole)!);
+        continue;
+      }
       const raster = this.#needsPixels(region, page) ? await paintRaster(proxy, drawing, region.box) : null;
       if (raster === null) continue;
       page.print.set(
         region,
         measurePrint(raster, region.box, [...region.textBoxes, ...findLetterhead(region)]),
       );
-      this.#handOver(region, page, raster);
+      if (this.#handOver(region, page, raster)) handedOver.push(region);
     }
     if (this.#context.hasOcr && isExamined(page))
       for (const id of await listPaintedIds(proxy, drawing)) this.#decodedIds.add(id);
@@ -270,14 +280,18 @@ export class PdfPictures {
     return (this.#context.hasOcr || region.characters < SCAN_CHARACTERS) && this.#context.wantsPicture(false);
   }
 
-  #handOver(region: Region, page: PicturePage, raster: Raster): void {
+  /** Returns false if the picture needs no further examination. */
+  #handOver(region: Region, page: PicturePage, raster: Raster): boolean {
     const isPageSized = isScan(region, page, this.#isReport);
     const mustBeCleared = isScreenshot(region, page) && (!this.#isReport || isDensePrint(region, page));
     if ((isPageSized || mustBeCleared) && this.#context.wantsPicture(isPageSized)) {
       this.#context.readPicture(encodeRaster(raster), isPageSized);
       this.#handedOver.add(region);
-    } else if (this.#context.hasOcr && !isPageSized && isFigure(region, page))
-      this.#context.readFigure(encodeRaster(raster));
+      return true;
+    }
+    if (!this.#context.hasOcr || isPageSized || !isFigure(region, page)) return false;
+    this.#context.readFigure(encodeRaster(raster));
+    return true;
   }
 
   #usedMs(): number {

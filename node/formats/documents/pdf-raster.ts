@@ -8,6 +8,7 @@ import {
   type Matrix,
   multiply,
   type PaintedPicture,
+  transformBox,
 } from './pdf-drawing.ts';
 
 export interface Raster {
@@ -35,6 +36,8 @@ const RGBA_KIND = 3;
 const RASTER_PIXELS_MAX = 6_000_000;
 /** Limits the time for pictures that lie on top of each other. */
 const LAYERS_MAX = 12;
+/** Less of a picture is visible if it was cropped. */
+const WHOLE_SHARE_MIN = 0.95;
 
 /** Returns null if a part of the box could not be decoded. */
 export async function paintRaster(page: PDFPageProxy, drawing: Drawing, box: Box): Promise<Raster | null> {
@@ -60,9 +63,12 @@ export async function paintRaster(page: PDFPageProxy, drawing: Drawing, box: Box
   return raster;
 }
 
-/** The object numbers of the pictures on a page. It is 0 for a picture that has none, or that was not decoded. */
+/** The object numbers of the pictures that a page shows whole. It is 0 for a picture that has none, or that was not decoded. */
 export async function listPaintedIds(page: PDFPageProxy, drawing: Drawing): Promise<number[]> {
-  const pictures = await Promise.all(drawing.painted.map(({ source }) => resolvePicture(page, source)));
+  const whole = drawing.painted.filter(
+    ({ box, matrix }) => area(box) >= WHOLE_SHARE_MIN * area(transformBox(matrix, [])),
+  );
+  const pictures = await Promise.all(whole.map(({ source }) => resolvePicture(page, source)));
   return pictures.map((picture) => Number.parseInt(picture?.ref ?? '0', 10));
 }
 

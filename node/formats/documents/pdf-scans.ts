@@ -91,9 +91,9 @@ export const isStrip = ({ box }: Region): boolean =>
 const hasPrint = (region: Region, page: PageFacts): boolean =>
   (page.print.get(region)?.share ?? 1) >= PRINT_MIN;
 
-/** OCR should read it, even if it is only a chart or a logo. */
+/** OCR should read it, even if it is only a chart or a logo. A line on an empty screen is too little print to measure. */
 export const isFigure = (region: Region, page: PageFacts): boolean =>
-  region.share < PAGE_SIZED_MIN && (isStrip(region) || hasPrint(region, page));
+  region.share < PAGE_SIZED_MIN && (isStrip(region) || !page.print.get(region)?.isPhoto);
 
 /** The edges of a page-sized picture, where stationery has its addresses. */
 export function findLetterhead({ box, share }: Region): Box[] {

@@ -97,8 +97,12 @@ export function withPictureReading(
 
   return async (request) => {
     const { task, bytes, limits, waitMs } = request;
-    if (task.kind === 'count' && !request.isText)
-      return readConfined({ ...request, task: { ...task, hasOcr: (await tesseract.find()) !== null } });
+    if (task.kind === 'count' && !request.isText) {
+      const recognise = await withTimeout(tesseract.find(), waitMs, () => {
+        throw readerUnavailable('OCR is still starting');
+      });
+      return readConfined({ ...request, task: { ...task, hasOcr: recognise !== null } });
+    }
     if (task.kind !== 'picture') return readConfined(request);
     const lane = task.isPage || isPageSized(readDimensions(asBuffer(bytes))) ? lanes.large : lanes.small;
     const reading = await waitInLane(lane, readInLane(lane, request, task), waitMs);

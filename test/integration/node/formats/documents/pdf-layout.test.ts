@@ -154,6 +154,9 @@ describe('pictures', () => {
     'rows-in-place-of-logo': ['figure', 'figure'],
     'inline-rows-in-report': ['figure', 'figure'],
     'rows-on-background': ['figure'],
+    'inline-rows-in-place-of-logo': ['figure', 'figure'],
+    'rows-on-empty-screen': ['figure'],
+    'rows-on-photo': ['figure'],
     'figures-in-report': Array(10).fill('figure'),
     cover: [],
     'text-layer': [],
@@ -173,6 +176,12 @@ describe('pictures', () => {
     t.mock.method(process, 'cpuUsage', () => ({ user: 15_000_000, system: 0 }));
     assert.deepEqual(await collect(load('rows-in-report')), ['no-text']);
     assert.deepEqual(await collect(load('rows-in-report'), false), []);
+  });
+
+  it('reads each crop of a picture, even when time is short', async (t) => {
+    assert.deepEqual(await collect(load('two-crops')), ['figure', 'figure']);
+    t.mock.method(process, 'cpuUsage', () => ({ user: 9_000_000, system: 0 }));
+    assert.deepEqual(await collect(load('two-crops')), ['figure', 'figure']);
   });
 
   for (const [name, expected] of Object.entries({

@@ -137,6 +137,23 @@ write('rows-in-report', *report, [logo, *prose(20), picture(rows, 60, 200, 144, 
 write('rows-in-place-of-logo', *report, [picture(scan.crop((60, 290, 460, 370)), 60, 760, 250, 50), *prose(20)])
 inline = f'q 144 0 0 52 60 200 cm BI /W {rows.width} /H {rows.height} /CS /G /BPC 8 /F /AHx ID {rows.tobytes().hex()}> EI Q'
 write('inline-rows-in-report', *report, [logo, *prose(20), lambda pdf: pdf.addLiteral(inline)])
+write('inline-rows-in-place-of-logo', [picture(scan.crop((60, 250, 420, 380)), 60, 200, 144, 52), *prose(20)], [*prose(20), lambda pdf: pdf.addLiteral(inline)])
+screen = Image.new('L', (2400, 1600), 'white')
+screen.paste(rows, (40, 40))
+write('rows-on-empty-screen', [*prose(20), picture(screen, 60, 100, 300, 200)])
+write('rows-on-photo', [*prose(20), picture(photo, 60, 100, 300, 200), picture(rows, 70, 110, 144, 52)])
+
+
+def crop(offset):
+    def draw(pdf):
+        pdf.addLiteral('q 60 200 144 52 re W n')
+        picture(scan.crop((60, 250, 420, 510)), 60, 200 - offset, 144, 104)(pdf)
+        pdf.addLiteral('Q')
+
+    return [*prose(8), draw]
+
+
+write('two-crops', crop(0), crop(52))
 write('rows-on-background', [picture(letterhead), *prose(35, 740), picture(rows, 60, 150, 144, 52)])
 write('figures-in-report', *[[*prose(20), picture(scan.crop((60, 250 + n, 460, 330 + n)), 60, 20, 250, 50)] for n in range(10)])
 write('jpeg-in-report', *[prose(20)] * 8, [*prose(12, 780), picture('screenshot.jpg', 60, 400, 160, 40)])
