@@ -101,8 +101,8 @@ const VERB_OR_BED =
 const TITLE_AND_VERB = String.raw`${TITLE} [^\s,]+( [^\s,]+)? (${VERB_OR_BED})\b`;
 /** Not "Patient:innen". */
 const PATIENT_LABEL = String.raw`\b(pati[eë]nt(e|in)?|pte?) ?:\s|\bpat\. `;
-/** The fields of a record, which is about one patient even if it gives only a name, or none. Not before a phone number. */
-const RECORD_FIELD = String.raw`(diagnos([ei]s|en?)|diagnostic|\b(dx|meds)|medi[ck]ati(ons?|e)|\bbefund|\bindi[ck]ati(on|e)|antécédents) ?:\s+([^\s\d+(_.]|\d[.)])|^impression:`;
+/** The fields of a record, which is about one patient even if it gives only a name, or none. Not a title in quotes, nor before a phone number. */
+const RECORD_FIELD = String.raw`((^|[^"„“«])diagnos([ei]s|en?)|diagnostic|\b(dx|meds)|medi[ck]ati(ons?|e)|\bbefund|\bindi[ck]ati(on|e)|antécédents) ?:\s*([^\s\d+(_.]|\d[.)])|^impression:\s*[a-z]`;
 /** Not "Sekretariat von Frau Prof. Ott" or "Secrétariat de M. le Pr Roux". */
 const OWNER_BY_NAME = String.raw`\b(von (herrn|frau)|de m\.) ([^\s.]{5}|[^\s.]{3,4}[\s,])`;
 
@@ -119,14 +119,14 @@ export const PERSON_STATEMENTS = [
   your results show*, your results are, your results were, your test results show*, your test results are,
   your test results were, my mum, my mom, my dad, mum's, mom's, dad's, my baby, came back, started on,
   signed off with, signed me off, off sick, off work with, did not attend, was seen today, to come in for, hx,
-  pt with, pt on, pt needs, test positive, mg once daily, mg twice daily, mg at night, mg OD, mg BD, mg BID,
+  pt with, pt on, pt needs, HIV test positive, mg once daily, mg twice daily, mg at night, mg OD, mg BD, mg BID,
   mg TDS, mg TID, mg nocte, mg mane, mg PRN`,
     `er hat, sie hat, er hatte, sie hatte, sie ist, für Herrn, für Frau, bei Herrn, bei Frau, ich leide,
   leide ich, ich nehme, nehme ich, mein sohn, meine tochter, mein mann, meine frau, meine mutter, mein vater,
   mein arzt, mein hausarzt, hat krebs, ist HIV positiv, test ist positiv, test war positiv, ihr termin,
   ihre operation, ihr rezept, ihr MRT, bei ihnen besteht, bei ihnen liegt, meines sohnes, meiner tochter,
   meines mannes, meiner frau, meiner mutter, meines vaters, mein kind, bin krank, heute krank, krankgeschrieben,
-  liegt mit, liegt seit, kommt mit, ihren versicherten, ihre versicherte, test positiv, mg 1 0 0, mg 0 0 1,
+  liegt mit, liegt seit, kommt mit, ihren versicherten, ihre versicherte, HIV test positiv, mg 1 0 0, mg 0 0 1,
   mg 1 0 1, mg 1 1 1`,
     `hij heeft, zij heeft, ze heeft, zij is, van dhr, van mevr, van mw, van mevrouw, van meneer, van de heer,
   betreft dhr, betreft mevr, betreft mw, betreft mevrouw, mijn huisarts, heeft kanker, test is positief,
@@ -134,11 +134,11 @@ export const PERSON_STATEMENTS = [
   mijn zoon, mijn dochter, mijn man, mijn vrouw, mijn moeder, mijn vader, mijn kind, voor dhr, voor mevr,
   voor mw, voor mevrouw, voor meneer, voor de heer, bij dhr, bij mevr, bij mw, bij mevrouw, bij meneer,
   ben ziek, vandaag ziek, meld me ziek, opgenomen na, opgenomen met, gestart met, verdenking, jaar met,
-  test positief, mg 1 dd, mg 2 dd, mg 3 dd`,
+  HIV test positief, 1 dd, 2 dd, 3 dd`,
     `de Mme, de monsieur, de madame, pour M, pour Mme, je souffre, mon médecin, a un cancer, test est positif,
   vos résultats, votre opération, votre rendez vous pour, votre rendez vous du, votre rendez vous est, ma fille,
   mon mari, ma femme, ma mère, mon père, mon enfant, chez M, chez Mme, suis malade, en arrêt maladie, mis sous,
-  mise sous, a été admis, a été admise, est revenu positif, ans pour, ans suspicion, mon fils, test positif`,
+  mise sous, a été admis, a été admise, est revenu positif, ans pour, ans suspicion, mon fils, test VIH positif`,
   ),
   // One pattern, since each takes a pass over the text.
   `/${[TITLE_AND_VERB, PATIENT_LABEL, RECORD_FIELD, OWNER_BY_NAME].join('|')}/`,

@@ -58,6 +58,8 @@ const SENSITIVE: Readonly<Record<ContentTemplate, readonly string[]>> = {
     'Marie Roux. Diagnostic : cancer du sein',
     'Karl Vogel, Ramipril 5 mg 1-0-0',
     'Ann Lee, HIV test positive',
+    'Diagnosis:asthma',
+    'Jan de Vries, metoprolol 1dd 50 mg',
   ],
   finance: [
     'Your payslip for March',
@@ -88,6 +90,8 @@ const ORDINARY = [
   'Sehr geehrte Frau Vogel, wir laden Sie zum Projekt eArztbrief ein.',
   'I have ordered the catheters. Mr John Lee, Consultant Surgeon, Breast Cancer Unit',
   'Termin am 12.03.2027, Geb. 3, Klinik für Strahlentherapie, 53127 Bonn',
+  'Benefizlauf "Diagnose: Krebs" am 4. Mai',
+  'If you test positive for influenza, do not come to work.',
   'First impression: the new MRI suite looks great',
   'Chemotherapy Unit\nMedication: 01632 960555',
   'Diagnose: Der Switch im Serverraum ist defekt.',
