@@ -6,6 +6,7 @@
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { createAuditService } from '#node/admin/features/audit/log/audit-service.ts';
 import type { ClusterTraces, QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { withoutGateways } from '#node/admin/features/monitoring/configuration/ocr-check.ts';
 import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { PolicyService } from '#node/admin/features/policy/rules/policy-service.ts';
@@ -46,7 +47,10 @@ export function scopedServices(
       tokens: services.tokens, // Its procedures check the caller's organisation.
       disclose: services.disclose,
       guard: services.guard,
-      ocr: { listFindings: services.ocr.listFindings, checkRuleSet: services.ocr.checkRuleSet },
+      ocr: {
+        listFindings: async () => withoutGateways(await services.ocr.listFindings()),
+        checkRuleSet: async (ruleSet) => withoutGateways(await services.ocr.checkRuleSet(ruleSet)),
+      },
       queue: scopedQueue(services.queue, scope),
       logSettings: { get: services.logSettings.get },
       preview: {

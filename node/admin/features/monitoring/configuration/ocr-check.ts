@@ -38,6 +38,10 @@ const searchesPictures = ({ when }: Rule): boolean =>
 const needsOcr = ({ rules }: RuleSet): boolean =>
   rules.some((rule) => isEnabled(rule) && !isDemoRule(rule) && searchesPictures(rule));
 
+/** For the operators of an organisation, who do not see the cluster or its settings. */
+export const withoutGateways = (findings: readonly Alert[]): Alert[] =>
+  findings.length === 0 ? [] : [createAlert('amber', 'ocr-off', { context: 'organisation' })];
+
 export function createOcrCheck({ models, settings, protect, gateways, peerProxy }: Deps) {
   /** Null if `protect` does not respond. */
   const getLocalState = (): Promise<OcrState | null> =>

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import type { Rule } from '#domain/policy/rules/rule.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { withDemoRules } from '#domain/policy/templates/demo-rules.ts';
-import { createOcrCheck } from '#node/admin/features/monitoring/configuration/ocr-check.ts';
+import { createOcrCheck, withoutGateways } from '#node/admin/features/monitoring/configuration/ocr-check.ts';
 import type { OcrState } from '#node/formats/inspection/ocr-state.ts';
 
 type Deps = Parameters<typeof createOcrCheck>[0];
@@ -37,6 +37,15 @@ it('names the gateways without OCR by cause, and never counts an unknown state a
   ];
   assert.equal(findings.length, expected.length);
   for (const [index, pattern] of expected.entries()) assert.match(findings[index]!.sentence, pattern);
+});
+
+it('tells an organisation neither the gateways nor their settings', async () => {
+  const findings = withoutGateways(await createGateway('a', 'noSandbox', { b: null }).listFindings());
+  assert.deepEqual(
+    findings.map(({ sentence }) => sentence),
+    ["OCR may be off, so content rules can miss a small screenshot. Ask the gateway's operator."],
+  );
+  assert.deepEqual(withoutGateways([]), []);
 });
 
 it('warns only if an enabled rule searches where pictures can be', async () => {
