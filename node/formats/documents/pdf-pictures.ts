@@ -1,14 +1,15 @@
 /**
  * Examines the pictures of a PDF in two passes. The first finds their places while the text is read. The second decodes those
- * that their places do not settle, and hands over the scans and screenshots. With OCR, it hands over every picture but a photo,
+ * that their places do not settle, and hands over the scans and screenshots. With OCR, it hands over every picture but a background,
  * and one that it could not examine makes the file unreadable.
  */
 import type { PDFDocumentProxy, PDFPageProxy } from 'unpdf/pdfjs';
 import { area, getPageGeometry, readDrawing } from './pdf-drawing.ts';
 import { listPictureIds } from './pdf-picture-ids.ts';
 import { measurePrint } from './pdf-print.ts';
-import { encodeRaster, listPaintedIds, paintRaster, type Raster } from './pdf-raster.ts';
+import { encodeRaster, listPaintedIds, paintRaster, type Raster, shrinkPhoto } from './pdf-raster.ts';
 import {
+  countBodyCharacters,
   fillsCentre,
   findRegions,
   findSmallRegions,
@@ -24,7 +25,6 @@ import {
   isBare,
   isCertainScan,
   isDensePrint,
-  isFigure,
   isScan,
   isScreenshot,
   isStrip,
@@ -110,7 +110,8 @@ export class PdfPictures {
     const mayHaveOutlinedText =
       characters === 0
         ? hasPattern || pathNumbers >= PATH_NUMBERS_MIN
-        : characters < SCAN_CHARACTERS && pathNumbers >= PATH_NUMBERS_MIN_WITH_TEXT;
+        : pathNumbers >= PATH_NUMBERS_MIN_WITH_TEXT &&
+          countBodyCharacters(runs, clip, matrix) < SCAN_CHARACTERS;
     if (mayHaveOutlinedText && hasTitle) this.#pagesNeeded += REPORT_PAGES_MIN - 1;
     else if (mayHaveOutlinedText) this.#context.reportUnreadable('no-text');
     // A strip at the edge is stationery.
@@ -186,7 +187,8 @@ export class PdfPictures {
       const scans = page.regions.filter((region) => isScan(region, page, this.#isReport));
       if (scans.some((region) => !this.#handedOver.has(region)) || this.#mayHideScreenshot(page))
         this.#context.reportUnreadable('no-text');
-      if (scans.length === 0) this.#pagesNeeded += countPagesNeeded(page, this.#isReport);
+      if (scans.length === 0)
+        this.#pagesNeeded += countPagesNeeded(page, this.#isReport, this.#context.hasOcr);
     }
     if (this.#pagesNeeded >= Math.max(1, this.#filledPages)) this.#context.reportUnreadable('no-text');
   }
@@ -280,7 +282,7 @@ export class PdfPictures {
     return (this.#context.hasOcr || region.characters < SCAN_CHARACTERS) && this.#context.wantsPicture(false);
   }
 
-  /** Returns false if the picture needs no further examination. */
+  /** Returns whether that covers the smaller pictures on it. In a photo, OCR would miss them more easily. */
   #handOver(region: Region, page: PicturePage, raster: Raster): boolean {
     const isPageSized = isScan(region, page, this.#isReport);
     const mustBeCleared = isScreenshot(region, page) && (!this.#isReport || isDensePrint(region, page));
@@ -289,9 +291,10 @@ export class PdfPictures {
       this.#handedOver.add(region);
       return true;
     }
-    if (!this.#context.hasOcr || isPageSized || !isFigure(region, page)) return false;
-    this.#context.readFigure(encodeRaster(raster));
-    return true;
+    if (!this.#context.hasOcr || isPageSized || region.share >= PAGE_SIZED_MIN) return false;
+    const { isPhoto } = page.print.get(region)!;
+    this.#context.readFigure(encodeRaster(isPhoto ? shrinkPhoto(raster) : raster));
+    return !isPhoto;
   }
 
   #usedMs(): number {

@@ -34,6 +34,8 @@ const RGB_KIND = 2;
 const RGBA_KIND = 3;
 /** About A4 at 250 dpi. */
 const RASTER_PIXELS_MAX = 6_000_000;
+/** A brochure's photos must fit into the limits for one file. The screen of an ultrasound machine has no more. */
+const PHOTO_PIXELS_MAX = 2_100_000;
 /** Limits the time for pictures that lie on top of each other. */
 const LAYERS_MAX = 12;
 /** Less of a picture is visible if it was cropped. */
@@ -70,6 +72,17 @@ export async function listPaintedIds(page: PDFPageProxy, drawing: Drawing): Prom
   );
   const pictures = await Promise.all(whole.map(({ source }) => resolvePicture(page, source)));
   return pictures.map((picture) => Number.parseInt(picture?.ref ?? '0', 10));
+}
+
+/** Keeps every second pixel in each direction if it is large. */
+export function shrinkPhoto(raster: Raster): Raster {
+  if (raster.pixels.length <= PHOTO_PIXELS_MAX) return raster;
+  const width = Math.ceil(raster.width / 2);
+  const height = Math.ceil(raster.height / 2);
+  const pixels = new Uint8Array(width * height);
+  for (let y = 0; y < height; y += 1)
+    for (let x = 0; x < width; x += 1) pixels[y * width + x] = raster.pixels[2 * (y * raster.width + x)]!;
+  return { width, height, scale: raster.scale / 2, pixels };
 }
 
 /** As a binary PGM file. */

@@ -44,12 +44,7 @@ export function findRegions(
       boxes.push(box);
   }
   if (boxes.length === 0) return [];
-  const body = {
-    left: page.right * MARGIN_SHARE_HORIZONTAL,
-    top: page.bottom * MARGIN_SHARE_VERTICAL,
-    right: page.right * (1 - MARGIN_SHARE_HORIZONTAL),
-    bottom: page.bottom * (1 - MARGIN_SHARE_VERTICAL),
-  };
+  const body = findBody(page);
   const placed = runs.map((run) => ({ run, box: placeRun(run, pageMatrix) }));
   return boxes.map((box) => {
     const over = placed.filter((text) => isMostlyIn(text.box, box));
@@ -66,6 +61,22 @@ export function findRegions(
       characters: distinct.join('').replace(/\s+/g, '').length,
     };
   });
+}
+
+/** The page without its margins. */
+const findBody = (page: Box): Box => ({
+  left: page.right * MARGIN_SHARE_HORIZONTAL,
+  top: page.bottom * MARGIN_SHARE_VERTICAL,
+  right: page.right * (1 - MARGIN_SHARE_HORIZONTAL),
+  bottom: page.bottom * (1 - MARGIN_SHARE_VERTICAL),
+});
+
+/** Without white space, and without headers and footers. */
+export function countBodyCharacters(runs: readonly TextRun[], page: Box, pageMatrix: Matrix): number {
+  const body = findBody(page);
+  return runs
+    .filter((run) => isMostlyIn(placeRun(run, pageMatrix), body))
+    .reduce((sum, { text }) => sum + text.replace(/\s+/g, '').length, 0);
 }
 
 /** The regions of the pictures that `findRegions` takes for a part of whatever they touch, such as a background. */

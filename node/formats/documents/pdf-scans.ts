@@ -91,10 +91,6 @@ export const isStrip = ({ box }: Region): boolean =>
 const hasPrint = (region: Region, page: PageFacts): boolean =>
   (page.print.get(region)?.share ?? 1) >= PRINT_MIN;
 
-/** OCR should read it, even if it is only a chart or a logo. A line on an empty screen is too little print to measure. */
-export const isFigure = (region: Region, page: PageFacts): boolean =>
-  region.share < PAGE_SIZED_MIN && (isStrip(region) || !page.print.get(region)?.isPhoto);
-
 /** The edges of a page-sized picture, where stationery has its addresses. */
 export function findLetterhead({ box, share }: Region): Box[] {
   if (share < PAGE_SIZED_MIN) return [];
@@ -117,9 +113,11 @@ export function isBare({ characters, regions, hasTitle, print }: PageFacts): boo
 }
 
 /** A bare page counts as an illustration if the document has more than this many pages for it. */
-export function countPagesNeeded(page: PageFacts, isInReport: boolean): number {
+export function countPagesNeeded(page: PageFacts, isInReport: boolean, hasOcr: boolean): number {
   if (!isBare(page)) return 0;
   const hasCaption = isInReport && page.characters >= CAPTION_CHARACTERS_MIN;
-  if (!hasCaption && page.regions.some((region) => hasPrint(region, page))) return REPORT_PAGES_MIN - 1;
+  const isReadSlide = hasOcr && page.hasTitle && page.regions.every(({ share }) => share < PAGE_SIZED_MIN);
+  if (!hasCaption && !isReadSlide && page.regions.some((region) => hasPrint(region, page)))
+    return REPORT_PAGES_MIN - 1;
   return page.hasTitle ? 1 : 2;
 }

@@ -112,6 +112,7 @@ describe('text', () => {
 describe('pictures', () => {
   for (const name of [
     'scan-with-footer',
+    'outlines-with-footer',
     'scan-with-stamp',
     'grainy-scan-with-stamp',
     'fax-with-stamp',
@@ -156,7 +157,9 @@ describe('pictures', () => {
     'rows-on-background': ['figure'],
     'inline-rows-in-place-of-logo': ['figure', 'figure'],
     'rows-on-empty-screen': ['figure'],
-    'rows-on-photo': ['figure'],
+    'rows-on-photo': ['no print', 'figure'],
+    'print-in-photo': ['figure'],
+    'slides-with-print': ['illustration', 'illustration'],
     'figures-in-report': Array(10).fill('figure'),
     cover: [],
     'text-layer': [],

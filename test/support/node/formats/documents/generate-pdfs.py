@@ -98,6 +98,8 @@ def tiles(columns, rows):
 
 
 write('scan-with-footer', [picture('scan.jpg'), *footer])
+outlines = ' '.join(f'{60 + n % 80 * 6} {700 - n // 80 * 8} m {64 + n % 80 * 6} {706 - n // 80 * 8} l' for n in range(6000))
+write('outlines-with-footer', [lambda pdf: pdf.addLiteral(f'{outlines} S'), *footer])
 write('scan-with-stamp', [picture('scan.jpg'), stamp, *footer])
 write('scan-with-note', [picture('scan.jpg'), *prose(4, 300)])
 write('grainy-scan-with-stamp', [picture(grainy), stamp, *footer])
@@ -141,6 +143,18 @@ write('inline-rows-in-place-of-logo', [picture(scan.crop((60, 250, 420, 380)), 6
 screen = Image.new('L', (2400, 1600), 'white')
 screen.paste(rows, (40, 40))
 write('rows-on-empty-screen', [*prose(20), picture(screen, 60, 100, 300, 200)])
+ultrasound = photo.resize((900, 600))
+ultrasound.paste(rows, (0, 0))
+write('print-in-photo', [*prose(20), picture(ultrasound, 60, 100, 300, 200)])
+
+
+def chart(offset):
+    image = Image.new('L', (1200, 800), 'white')
+    image.paste(scan.crop((60, 250, 660, 400)), (offset, 0))
+    return image
+
+
+write('slides-with-print', prose(20), prose(20), *[[text(60, 780, f'Topic {n}', 28), picture(chart(n), 20, 300, 560, 373)] for n in range(2)])
 write('rows-on-photo', [*prose(20), picture(photo, 60, 100, 300, 200), picture(rows, 70, 110, 144, 52)])
 
 
