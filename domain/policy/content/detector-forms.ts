@@ -131,6 +131,7 @@ export const DETECTOR_FORMS: Readonly<Record<NumberDetector, DetectorForm>> = {
     hasCheckDigit: true,
     spellings: [
       [/^\d+$/, 'usualSpelling'],
+      [/^\d{4}\.\d{4}\s+-?\d{4}\.\d{4}\b/, 'irregularGroups'], // Two decimals, such as coordinates.
       [/^\d{4}(?:[ .-]{1,3}\d+)*(?: ?-?\n[> ]*\d+(?:[ .-]\d+)*)?$/, 'distinctiveSpelling'],
     ],
     range: new RegExp(`^(?:${CARD_ISSUERS.join('|')})$`),

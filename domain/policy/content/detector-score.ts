@@ -12,7 +12,7 @@ export const WEIGHTS = {
   distinctiveSpelling: 9,
   usualSpelling: 5,
   irregularGroups: -4,
-  lostZeros: -8,
+  lostDigits: -8,
   // Its own label. Only the closest counts.
   adjacentLabel: 30,
   labelInSentence: 12,

@@ -172,7 +172,7 @@ class NumberSearch {
     const score =
       weigh(validity) +
       weigh(isIrregular ? 'irregularGroups' : this.#findSpelling(raw)) +
-      weigh(compact.length < length ? 'lostZeros' : null) +
+      weigh(compact.length < length || this.#hasLostCheckDigit(raw) ? 'lostDigits' : null) +
       weigh(labels.own) +
       weigh(labels.neighbour) +
       weigh(labels.other) +
@@ -218,9 +218,15 @@ class NumberSearch {
     // Three more digits after a card number are usually its security code.
     if (this.detector === 'payment-card' && /\D\d{3}$/.test(raw) && this.#isValid(value.slice(0, 16)))
       return value.slice(0, 16);
-    if (!this.#isValid(value)) return null;
+    if (!this.#isValid(value) && !this.#hasLostCheckDigit(raw)) return null;
     // The last letter of a National Insurance number is optional.
     return this.detector === 'uk-nino' ? value.slice(0, 8) : value;
+  }
+
+  /** A spreadsheet keeps 15 digits of a number, so it replaces the check digit of a card with a zero. */
+  #hasLostCheckDigit(raw: string): boolean {
+    if (this.detector !== 'payment-card' || !this.#isLabelled || !/^\d{15}0$/.test(raw)) return false;
+    return this.#form.range!.test(raw) && !this.#passesCheck(raw);
   }
 
   #isValid(value: string): boolean {
