@@ -199,8 +199,10 @@ export const start: StartProcess = async (context) => {
     tlsFallbackJob(deps),
     ...(settings.send.tlsReports ? [tlsReportsJob({ ...deps, write: createSystemMailWriter(deps) })] : []),
   ]);
-  const submit = (job: SpooledJob): void =>
+  const submit = (job: SpooledJob): void => {
+    deps.replyOrder.enqueue(job.spoolId);
     dispatcher.submit({ ...job, isReplicated: pipeline.finisher.isReplicated() });
+  };
   const reader = createSpoolReader(layout, submit, isPaused, dispatcher.has);
   // Stop every source of work at once, so that nothing new begins while the last messages finish.
   shutdown.add(() => {

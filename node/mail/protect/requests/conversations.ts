@@ -40,7 +40,7 @@ export async function awaitOriginals(
 ): Promise<string | null> {
   if (!replyOrder || spoolId === undefined || !thread) return null;
   const isInside = zone === 'inside';
-  replyOrder.identify(spoolId, isInside ? thread.own[0] : undefined);
+  replyOrder.identify(spoolId, isInside ? { messageId: thread.own[0], keys: thread.markable } : undefined);
   return isInside ? replyOrder.reasonToWait(spoolId, thread.referenced) : null;
 }
 

@@ -8,7 +8,7 @@ import { parseAuthorClaim } from '#domain/mail/author-claim.ts';
 import { originalMessageKeys, parseAutomaticMessage } from '#domain/mail/automatic-message.ts';
 import { classifyMessage } from '#domain/mail/classify.ts';
 import type { ClassifiedMail, ParsedMail } from '#domain/mail/stages.ts';
-import { messageIdKeys, referencedKeys, tagKeys } from '#domain/mail/thread-keys.ts';
+import { messageIdKeys, ownThreadKeys, referencedKeys, tagKeys } from '#domain/mail/thread-keys.ts';
 import { effectiveCommands } from '#domain/policy/commands/key-commands.ts';
 import type { AttachmentFacts, DetectedFile, RecipientFacts, SignMethod } from '#domain/policy/facts.ts';
 import type { RuleSetLookup } from '#domain/policy/planning/decide.ts';
@@ -69,6 +69,7 @@ export async function classify<Policy extends { readonly ruleSet: CompiledRuleSe
         ...(header.session.zone === 'inside' ? tagKeys(entity.header) : []),
       ],
       own: messageIdKeys(entity.header),
+      markable: header.session.zone === 'inside' ? ownThreadKeys(entity.header) : [],
     },
   };
   const envelopeRecipients = header.envelope.recipients.map((recipient) => recipient.address);

@@ -165,8 +165,14 @@ export interface FactsRequest {
   readonly recipients: readonly string[];
   /** Set if the message is about to be decided, and so may have to wait for the one that it replies to. */
   readonly spoolId?: string;
-  /** The thread keys of the messages that it refers to, and its own, which count if it was redirected. */
-  readonly thread?: { readonly referenced: readonly string[]; readonly own: readonly string[] };
+  readonly thread?: {
+    /** The thread keys of the messages that it refers to. */
+    readonly referenced: readonly string[];
+    /** Its Message-IDs, which count if it was redirected. */
+    readonly own: readonly string[];
+    /** The keys under which later messages will refer to it. Empty for a message from outside. */
+    readonly markable: readonly string[];
+  };
   /** The methods that the rule allows, for recipients whose own key is of another kind. */
   readonly allowedMethods?: ReadonlyMap<string, readonly SignMethod[]>;
   /** In a dry run by an operator of one organisation: that organisation. */

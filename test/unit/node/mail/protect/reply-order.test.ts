@@ -6,14 +6,15 @@ import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 const original = newSpoolId('gw', 1, 1000);
 const reply = newSpoolId('gw', 1, 2000);
+const identity = (messageId: string, ...keys: string[]) => ({ messageId, keys: [messageId, ...keys] });
 
 it('defers a reply until its original leaves the spool, even if the reply is parsed first', async () => {
   const order = new ReplyOrder();
   order.enter(original);
   order.enter(reply);
-  order.identify(reply, '<reply@a>');
+  order.identify(reply, identity('<reply@a>'));
   const reason = order.reasonToWait(reply, ['<original@a>']);
-  order.identify(original, '<original@a>');
+  order.identify(original, identity('<original@a>'));
   assert.match((await reason) ?? '', /earlier message/);
   assert.equal(await order.reasonToWait(reply, ['<other@a>']), null);
   assert.equal(await order.reasonToWait(original, ['<reply@a>']), null);
@@ -25,17 +26,48 @@ it('does not order the parts of a message that refers to itself', async () => {
   const order = new ReplyOrder();
   for (const spoolId of [original, reply]) {
     order.enter(spoolId);
-    order.identify(spoolId, '<ticket@a>');
+    order.identify(spoolId, identity('<ticket@a>', '<root@a>'));
   }
-  assert.equal(await order.reasonToWait(reply, ['<ticket@a>']), null);
+  assert.equal(await order.reasonToWait(reply, ['<ticket@a>', '<root@a>']), null);
 });
 
-it('waits only briefly for other gateways and for a message that is never parsed', async () => {
+it('defers a reply that names only the subject of its original', async () => {
+  const order = new ReplyOrder();
+  order.enter(original);
+  order.identify(original, identity('<original@a>', 'topic:Results'));
+  assert.match((await order.reasonToWait(reply, ['topic:Results'])) ?? '', /still waiting/);
+  order.remove(original);
+  assert.equal(await order.reasonToWait(reply, ['topic:Results']), null);
+});
+
+it('defers a reply while an earlier message is queued, or takes long to parse', async () => {
+  let nowMs = 0;
+  const order = new ReplyOrder(() => nowMs);
+  const reason = () => order.reasonToWait(reply, ['<original@a>']);
+  order.enqueue(newSpoolId('gw', 1, 3000));
+  assert.equal(await reason(), null);
+  order.enqueue(original);
+  assert.match((await reason()) ?? '', /not been read/);
+  assert.equal(await order.reasonToWait(reply, []), null);
+  order.enter(original);
+  nowMs = 5000;
+  assert.match((await reason()) ?? '', /not been read/);
+  order.identify(original);
+  assert.equal(await reason(), null);
+});
+
+it('forgets a message that is withdrawn from the queue', async () => {
+  const order = new ReplyOrder();
+  order.enqueue(original);
+  order.remove(original);
+  assert.equal(await order.reasonToWait(reply, ['<original@a>']), null);
+});
+
+it('waits only briefly for other gateways', async () => {
   let nowMs = 0;
   const order = new ReplyOrder(() => nowMs);
   const members = [{ node: 'other', role: 'gateway', alive: true } as ClusterMember];
   order.updateCluster({ self: 'gw', quorum: true, members });
-  order.enter(original);
   assert.match((await order.reasonToWait(reply, ['<original@a>'])) ?? '', /catching up/);
   assert.equal(await order.reasonToWait(reply, []), null);
   nowMs = 5000;
