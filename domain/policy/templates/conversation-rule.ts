@@ -20,8 +20,10 @@ const startsConversations = (rule: Rule): boolean =>
   confidentialConditions(rule).length > 0 ||
   rule.passes.some(({ actions }) => actions.some((action) => action.do === 'decrypt'));
 
+export const CONVERSATION_RULE_NAME = 'Protected conversation';
+
 /** Returns null if a rule of that name exists. */
-export function withConversationRule(ruleSet: RuleSet, name = 'Protected conversation'): RuleSet | null {
+export function withConversationRule(ruleSet: RuleSet, name = CONVERSATION_RULE_NAME): RuleSet | null {
   const { rules } = ruleSet;
   if (rules.some((rule) => rule.name === name)) return null;
   const outgoing = rulesForOutgoing(rules);

@@ -13,8 +13,13 @@ import type { DirectoryNames } from '#domain/policy/facts.ts';
 import { type CoverageGap, coverageGaps } from '#domain/policy/rules/coverage.ts';
 import { parseRuleSet, type RuleSet, ruleSetSchema } from '#domain/policy/rules/rule-set.ts';
 import type { RuleSetProblem } from '#domain/policy/schema-problems.ts';
+import { CONTENT_INDICATORS } from '#domain/policy/templates/content-indicators.ts';
 import { withContentTemplate } from '#domain/policy/templates/content-templates.ts';
-import { lacksConversationRule, withConversationRule } from '#domain/policy/templates/conversation-rule.ts';
+import {
+  CONVERSATION_RULE_NAME,
+  lacksConversationRule,
+  withConversationRule,
+} from '#domain/policy/templates/conversation-rule.ts';
 import { CONTENT_TEMPLATES } from '#domain/policy/templates/template-names.ts';
 import { findTemplateUpdates, type TemplateUpdate } from '#domain/policy/templates/template-updates.ts';
 import de from '#locales/de/conditions.json' with { type: 'json' };
@@ -250,7 +255,11 @@ export const policyRouter = router({
               encryptUnreadable: input.encryptUnreadable,
             });
       if (updated !== null) return { book: updated };
-      throw new UnprocessableError(refusalText('policy.ruleNameTaken'));
+      const defaultName =
+        input.template === 'conversation' ? CONVERSATION_RULE_NAME : CONTENT_INDICATORS[input.template].name;
+      throw new UnprocessableError(
+        refusalText('policy.ruleNameTaken', { rule: input.ruleName ?? defaultName }),
+      );
     }),
 
   saveDraft: mutationProcedure({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
@@ -323,10 +332,7 @@ export const policyRouter = router({
     .input(z.strictObject({ organisation, mail: dryRunMail, book: ruleSetVersion }))
     .mutation(({ ctx, input }) => ctx.services.policy.explain(input)),
 
-  /**
-   * Lists candidates for `knownPictures`: the picture itself, or those that make a message file (.eml) unreadable. Saves
-   * nothing.
-   */
+  /** Lists candidates for `knownPictures`: the picture itself, or the pictures of a message file (.eml). Saves nothing. */
   findPictures: queryProcedure({
     access: 'rules',
     scope: 'organisation',
