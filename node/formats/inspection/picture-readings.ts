@@ -25,7 +25,7 @@ const PICTURES_QUEUED_MAX = 8;
 const WAITING_MESSAGES_MAX = 3;
 /** For any further message. It is enough for a cached result, and for a logo without OCR. */
 const BRIEF_WAIT_MS = 100;
-const BUSY_MESSAGE = 'its pictures are still being read';
+const BUSY_MESSAGE = 'pictures are still being read';
 
 type Reading = Omit<DocumentResponse, 'remainingLimits'>;
 type PictureTask = Extract<DocumentRequest['task'], { kind: 'picture' }>;
