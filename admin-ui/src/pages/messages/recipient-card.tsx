@@ -85,13 +85,18 @@ function CopyDetails({ copy, trace }: { copy: CopyTrace; trace: RecipientTrace }
 
 type ProtectionSummary = MessageTrace['answers'][number];
 
+function sentenceKey(summary: ProtectionSummary): string {
+  if (summary.kind === 'stripped') return `stripped-${summary.removed}`;
+  return summary.kind === 'held' && summary.why === 'lookup-pending' ? 'lookup' : summary.kind;
+}
+
 /** Explains in one sentence how a recipient's message was protected, with links to the deciding rule and the recipient's keys. */
 function Summary({ summary, recipient }: { summary: ProtectionSummary; recipient: string }) {
   const { t } = useTranslation();
   const can = useCan();
   const usedMethods = summary.kind === 'encrypted' ? [summary.method] : [];
   const methods = summary.kind === 'not-possible' ? summary.missing : usedMethods;
-  const kind = summary.kind === 'held' && summary.why === 'lookup-pending' ? 'lookup' : summary.kind;
+  const kind = sentenceKey(summary);
   const translationKeys = [...(summary.rule === '' ? [`answer.${kind}-no-rule`] : []), `answer.${kind}`];
   const sentence = t(translationKeys, {
     rule: summary.rule,

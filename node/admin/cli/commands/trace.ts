@@ -321,6 +321,10 @@ function formatSummary(summary: NonNullable<Trace['answers'][number]>): string {
       return 'Not encrypted again: the sender had already encrypted it.';
     case 'not-possible':
       return `Not encrypted: encryption with ${summary.missing.map((method) => METHODS[method] ?? method).join(', ')} was not possible, and ${rule} allows sending it unencrypted.`;
+    case 'stripped': {
+      const removed = summary.removed === 'all' ? 'subject and content' : 'quoted content and attachments';
+      return `Not encrypted: ${rule} would encrypt this automatic message, so its ${removed} were removed instead.`;
+    }
     case 'not-asked':
       return `Not encrypted: ${rule} ${summary.rule === '' ? 'requires' : 'does not require'} it.`;
     case 'meeting':

@@ -20,6 +20,8 @@ export type OutcomeExplanation =
   | { readonly kind: 'encrypted-before'; readonly rule: string }
   /** None of the rule's methods was available, and the rule allows sending anyway. */
   | { readonly kind: 'not-possible'; readonly missing: readonly string[]; readonly rule: string }
+  /** The rule would encrypt an automatic message, which is sent without its quotes, or without any of its text, instead. */
+  | { readonly kind: 'stripped'; readonly removed: 'quotes' | 'all'; readonly rule: string }
   /** No rule requires encryption. */
   | { readonly kind: 'not-asked'; readonly rule: string }
   /** Decided by the setting for meeting requests. */
@@ -94,6 +96,8 @@ export function explainOutcome(decision: RecipientDecision): OutcomeExplanation 
   if (tlsCopy && !hasUnencrypted) return { kind: tlsCopy.status === 'delivered' ? 'tls' : 'tls-bound', rule };
   if (method && !hasUnencrypted) return { kind: 'encrypted', method, rule };
   if (protections.includes('webmail') && !hasUnencrypted) return { kind: 'mailbox', rule };
+  if (hasStepPrefix('step.stripped.'))
+    return { kind: 'stripped', removed: hasStepPrefix('step.stripped.quotes') ? 'quotes' : 'all', rule };
   if (hasStepPrefix('step.alreadyEncrypted')) return { kind: 'encrypted-before', rule };
   if (hasStepPrefix('step.noEncryption.')) {
     const missing = steps

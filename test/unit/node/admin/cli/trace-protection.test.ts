@@ -100,6 +100,13 @@ it('names no rule where none has decided', async () => {
     assert.ok(text.split('\n').includes(`  ${sentence}`), text);
     assert.doesNotMatch(text, /by rule|^stages/m);
   }
+  for (const [removed, sentence] of [
+    ['all', /the rule "R" would encrypt this automatic message, so its subject and content were removed/],
+    ['quotes', /so its quoted content and attachments were removed/],
+  ] as const) {
+    const mail = { ...facts, decision, timeline: [], answers: [{ kind: 'stripped', removed, rule: 'R' }] };
+    assert.match((await runWith(() => ({ mail, silent: [] }), 'trace', 'a')).text, sentence);
+  }
 });
 
 it('tells a queue entry on hold from a quarantined message, also in the filter', async () => {

@@ -195,6 +195,13 @@ describe("the reason for a recipient's protection", () => {
     assert.equal(of(reason('step.direction.internal')).kind, 'inside');
   });
 
+  it('is the removal of its content for an automatic message that the rule would encrypt', () => {
+    for (const removed of ['all', 'quotes'] as const) {
+      const steps = describeReasons([reason(`step.stripped.${removed}`)]);
+      assert.deepEqual(answer({ ...steps, ...left('clear') }), { kind: 'stripped', removed, rule: 'R' });
+    }
+  });
+
   it('distinguishes a bounce by a rule from a message that matches no rule', () => {
     const bounced = { end: 'back-to-sender', why: 'no-rule-matches' };
     assert.deepEqual(answer(bounced), { kind: 'returned', why: 'bounced-by-rule', rule: 'R' });
