@@ -14,7 +14,7 @@ import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 import { createBudgetedReader } from './document-budget.ts';
 import { createMessageLimits } from './limits.ts';
 import { type PartReader, readMessageParts } from './message-parts.ts';
-import { createPictureJudge } from './picture-judge.ts';
+import { createPictureJudge, identifyPicture } from './picture-judge.ts';
 import type { DocumentPort, DocumentRequest, FoundPicture } from './port.ts';
 
 /** Per message. More text would hold up the other messages of the thread, so it goes to the confined process. */
@@ -33,8 +33,7 @@ function getMatcher(query: ContentQuery): Promise<ContentMatcher> {
   return matcher;
 }
 
-/** A picture that made a message unreadable. */
-export interface UnreadablePicture {
+export interface InspectedPicture {
   /** The SHA-256 hash of the picture file, in lowercase hexadecimal. */
   readonly hash: string;
   /** In pixels; 0 if the format is not known. */
@@ -42,14 +41,16 @@ export interface UnreadablePicture {
   readonly height: number;
   /** The file name of the picture, or of the attachment that contains it. Empty if there is none. */
   readonly name: string;
+  /** False if it made the message unreadable. */
+  readonly isReadable: boolean;
 }
 
 export interface InspectionOptions {
   readonly documents: DocumentPort;
   /** The hashes of the pictures that an operator has marked as harmless. They are skipped wherever they are. */
   readonly knownPictures?: ReadonlySet<string> | undefined;
-  /** May be called more than once for a picture. */
-  readonly onUnreadablePicture?: ((picture: UnreadablePicture) => void) | undefined;
+  /** Also called for a picture that is skipped, and may be called more than once for the same one. */
+  readonly onPicture?: ((picture: InspectedPicture) => void) | undefined;
 }
 
 /** Returns one result per query. Rejects with the code `unavailable` if a document is needed and no process can read it. */
@@ -57,7 +58,7 @@ export async function inspectMessage(
   octets: Octets,
   entity: MimeEntity,
   queries: readonly ScopedQuery[],
-  { documents, knownPictures, onUnreadablePicture }: InspectionOptions,
+  { documents, knownPictures, onPicture }: InspectionOptions,
 ): Promise<Inspection[]> {
   const tallies: QueryTally[] = [];
   const results = new Map<ScopedQuery, () => Inspection>();
@@ -102,13 +103,13 @@ export async function inspectMessage(
 
   async function readPicture(picture: FoundPicture, places: readonly Place[], name: string): Promise<void> {
     const targets = findTallies(places);
-    const verdict = targets.length === 0 ? null : await judgePicture(picture);
-    if (verdict === null) return;
-    const { text, isReadable, ...identity } = verdict;
+    if (targets.length === 0) return;
+    const verdict = await judgePicture(picture);
+    const { text, isReadable } = verdict ?? { text: '', isReadable: true };
+    onPicture?.({ ...identifyPicture(picture.bytes), name, isReadable });
     await readText(text, places);
     if (isReadable) return;
     for (const [tally, place] of targets) tally.reportUnreadable(place, 'no-text');
-    onUnreadablePicture?.({ ...identity, name });
   }
 
   function readText(text: string, places: readonly Place[]): Promise<void> | undefined {

@@ -11,8 +11,7 @@ import type { DocumentPort, DocumentResponse, FoundPicture } from './port.ts';
 /** Even after slow documents, each attempt at a message gets this long for its pictures. */
 const WAIT_MS_MIN = 10_000;
 
-interface PictureVerdict extends Dimensions {
-  readonly hash: string;
+interface PictureVerdict {
   readonly isReadable: boolean;
   /** The recognised text. It counts even if the picture is unreadable. */
   readonly text: string;
@@ -20,6 +19,12 @@ interface PictureVerdict extends Dimensions {
 
 /** Returns null for a picture that is skipped. Rejects with the code `unavailable` if the message has to wait. */
 type JudgePicture = (picture: FoundPicture) => Promise<PictureVerdict | null>;
+
+/** The dimensions are 0 if the format is not known. */
+export function identifyPicture(bytes: Uint8Array): Dimensions & { readonly hash: string } {
+  const size = readDimensions(asBuffer(bytes));
+  return { hash: hash('sha256', bytes), width: size?.width ?? 0, height: size?.height ?? 0 };
+}
 
 export function createPictureJudge(
   port: DocumentPort,
@@ -65,16 +70,13 @@ export function createPictureJudge(
     if (placement !== 'page' && isIcon(size)) return null;
     const key = hash('sha256', bytes);
     if (knownPictures?.has(key)) return null;
-    const identity = { hash: key, width: size?.width ?? 0, height: size?.height ?? 0 };
-    if (size === null) return { ...identity, isReadable: isPictureReadable(placement, size, null), text: '' };
+    if (size === null) return { isReadable: isPictureReadable(placement, size, null), text: '' };
     const response = await read(key, bytes, placement);
-    if (response === undefined || response.unreadable.length > 0)
-      return { ...identity, isReadable: false, text: '' };
+    if (response === undefined || response.unreadable.length > 0) return { isReadable: false, text: '' };
     const reading = response.picture ?? null;
     // The time for OCR has run out. A few rows of a table would pass as a logo, or as the labels of a chart.
     const hasMissedOcr = hasUsedOcr && reading !== null && reading.letters > 0 && !reading.recognised;
     return {
-      ...identity,
       isReadable: !hasMissedOcr && isPictureReadable(placement, size, reading),
       text: reading?.recognised?.text ?? '',
     };

@@ -126,7 +126,7 @@ it('ignores a known picture once it is published, and no other', async () => {
   const both = fileWith('both.eml', message('Regards', LOGO, SCAN));
   const { code, out } = await run('policy', 'add-picture', both);
   assert.equal(code, 1);
-  const [, id = ''] = /^(\w{12}) +1240 × 1754 +picture1\.png$/m.exec(out) ?? [];
+  const [, id = ''] = /^(\w{12}) +1240 × 1754 +unreadable +picture1\.png$/m.exec(out) ?? [];
   await policy('add-picture', both, '--id', id, '--description', 'Our logo');
   assert.equal(await send(message('Regards', LOGO)), 'Health data v2');
   assert.match(await policy('compare', '--last', '1'), /^1 WOULD BE SENT UNENCRYPTED/m);
@@ -141,7 +141,11 @@ it('ignores a known picture once it is published, and no other', async () => {
   await policy('remove-picture', id);
   await publish();
   assert.equal(await send(message('Regards', LOGO)), 'Health data v2');
-  assert.ok((await policy('add-picture', fileWith('logo.png', LOGO))).includes(`'logo.png' (${id})`));
+  assert.ok(
+    (await policy('add-picture', fileWith('logo.png', LOGO))).includes(
+      `logo.png (1240 × 1754 pixels, ID ${id})`,
+    ),
+  );
   await policy('discard');
   assert.match((await run('policy', 'add-picture', fileWith('note.txt', 'A note'))).err, /neither a picture/);
 });
@@ -211,6 +215,14 @@ it('does both in the admin UI', async (t) => {
   await fitsWidth(page, 'template-changes');
   if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, 'template-changes.png') });
   await openTab('Settings');
+  await page
+    .locator('input[type=file]')
+    .first()
+    .setInputFiles(fileWith('both.eml', message('Regards', LOGO, SCAN)));
+  assert.ok(await dialog.getByRole('checkbox', { name: 'picture1.png' }).isDisabled());
+  assert.equal(await dialog.getByRole('checkbox', { name: 'picture2.png' }).isChecked(), false);
+  await click('Cancel');
+  await dialog.waitFor({ state: 'detached' });
   await click('Remove Our logo');
   await click('Save draft');
   await until(async () => (await state()).draft?.book.knownPictures === undefined, WAIT_MS, gateway.output);

@@ -1,6 +1,7 @@
 /** The commands for known pictures. They change the draft, so a picture takes effect when the rules are published. */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { DESCRIPTION_CHARS_MAX, type KnownPicture } from '#domain/policy/content/known-pictures.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
@@ -47,8 +48,23 @@ async function openDraft(api: Api, target: { organisation: string | undefined; r
   };
 }
 
-const formatSize = ({ width, height }: Output<'policy.findPictures'>[number]): string | null =>
+type FoundPicture = Output<'policy.findPictures'>[number];
+
+const formatSize = ({ width, height }: FoundPicture): string | null =>
   width > 0 ? `${width} × ${height}` : null;
+
+function describePicture(picture: FoundPicture): string {
+  const size = formatSize(picture);
+  return `${printable(picture.name)} (${size ? `${size} pixels, ` : ''}ID ${shortId(picture)})`;
+}
+
+function describeStatus(
+  { sha256, isReadable }: FoundPicture,
+  knownPictures: readonly KnownPicture[],
+): string {
+  if (knownPictures.some((known) => known.sha256 === sha256)) return 'already known';
+  return isReadable ? 'readable' : 'unreadable';
+}
 
 export const pictureCommands: Commands = {
   'policy pictures': command({
@@ -59,11 +75,14 @@ export const pictureCommands: Commands = {
       const state = await api.policy.state.query({ organisation });
       if (draft && !state.draft) throw new CommandFailed('There is no draft.');
       const pictures = (draft ? state.draft : state.published)?.book.knownPictures ?? [];
+      const isDraftDifferent =
+        !draft && state.draft && !isDeepStrictEqual(state.draft.book.knownPictures ?? [], pictures);
       print(
         pictures,
         pictures.length === 0
           ? 'No pictures are known.'
           : table(pictures, { id: shortId, description: ({ description }) => description }),
+        isDraftDifferent ? ['The draft changes this list. To see its pictures, add --draft.'] : [],
       );
     },
   }),
@@ -71,7 +90,7 @@ export const pictureCommands: Commands = {
   'policy add-picture': command({
     summary: 'Mark a recurring picture, such as a logo, as known in the draft',
     details:
-      'FILE is the picture, or a saved message (.eml) that it makes unreadable. If the message has several such pictures, they are listed for --id. Without a draft, it starts one from the published rules.',
+      'FILE is the picture, or a saved message (.eml) that it makes unreadable. If the message has several pictures, they are listed for --id. Without a draft, it starts one from the published rules.',
     args: { file: arg('FILE') },
     options: {
       id: option(pictureId, "Which of the message's pictures to add"),
@@ -83,23 +102,39 @@ export const pictureCommands: Commands = {
       const bytes = readFileSync(file);
       if (bytes.length > FILE_BYTES_MAX) throw new CommandFailed(`${file}: larger than 10 MB`);
       const found = await api.policy.findPictures.mutate({ base64: bytes.toString('base64') });
-      if (found.length === 0) throw new CommandFailed('No picture makes this message unreadable.');
+      if (id === undefined && found.every(({ isReadable }) => isReadable))
+        throw new CommandFailed('No picture makes this message unreadable.');
+      const { knownPictures, save } = await openDraft(api, target);
+      // Even if only one picture is unreadable, it may be a confidential screenshot and not the logo that is meant.
       if (found.length > 1 && id === undefined) {
         print(
           { saved: false, pictures: found },
-          table(found, { id: shortId, pixels: formatSize, file: ({ name }) => name || null }),
-          'Several pictures make this message unreadable. Choose one with --id.',
+          table(found, {
+            id: shortId,
+            pixels: formatSize,
+            status: (picture) => describeStatus(picture, knownPictures),
+            file: ({ name }) => name || null,
+          }),
+          'This message has several pictures. Choose one that shows nothing confidential with --id.',
         );
         return false;
       }
-      const { sha256, name } = selectPicture(found, id ?? '');
-      const defaultDescription = (name || basename(file)).slice(0, DESCRIPTION_CHARS_MAX).toWellFormed();
-      const picture = { sha256, description: description ?? defaultDescription };
-      const { knownPictures, save } = await openDraft(api, target);
-      await save([...knownPictures.filter((known) => known.sha256 !== sha256), picture]);
+      const selected = selectPicture(found, id ?? '');
+      const picture = { ...selected, name: selected.name || basename(file) };
+      const known = knownPictures.find(({ sha256 }) => sha256 === picture.sha256);
+      if (known) {
+        print(
+          { saved: false, ...picture, ...known },
+          `${describePicture(picture)} is already listed as '${printable(known.description)}'. Nothing was changed.`,
+        );
+        return true;
+      }
+      const defaultDescription = picture.name.slice(0, DESCRIPTION_CHARS_MAX).toWellFormed();
+      const added = { sha256: picture.sha256, description: description ?? defaultDescription };
+      await save([...knownPictures, added]);
       print(
-        { saved: true, ...picture },
-        `added '${printable(picture.description)}' (${shortId(picture)}) to the known pictures of the draft`,
+        { saved: true, ...picture, ...added },
+        `added ${describePicture(picture)} to the known pictures of the draft as '${printable(added.description)}'`,
         PUBLISH_HINT,
       );
       return true;

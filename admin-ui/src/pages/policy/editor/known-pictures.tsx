@@ -16,6 +16,7 @@ import { useAction } from '#ui/components/use-action.ts';
 
 type KnownPictures = NonNullable<RuleSet['knownPictures']>;
 type FoundPicture = Awaited<ReturnType<typeof api.policy.findPictures.mutate>>[number];
+type Candidate = FoundPicture & { readonly isKnown: boolean };
 
 const DESCRIPTION_CHARS_MAX = 200;
 const SHORT_HASH_CHARS = 12;
@@ -25,12 +26,16 @@ export const shortHash = (sha256: string): string => sha256.slice(0, SHORT_HASH_
 export function KnownPicturesEditor({ value: pictures, onChange }: FieldProps<KnownPictures>) {
   const { t } = useTranslation();
   const resetFile = useRef<() => void>(null);
-  const find = useAction(async (file: File): Promise<FoundPicture[]> => {
+  const find = useAction(async (file: File): Promise<Candidate[]> => {
     resetFile.current?.(); // So that the same file can be chosen again.
     const found = await api.policy.findPictures.mutate({ base64: await fileAsBase64(file) });
-    return found
-      .filter(({ sha256 }) => !pictures.some((known) => known.sha256 === sha256))
-      .map((picture) => ({ ...picture, name: picture.name || file.name }));
+    const candidates = found.map((picture) => ({
+      ...picture,
+      name: picture.name || file.name,
+      isKnown: pictures.some((known) => known.sha256 === picture.sha256),
+    }));
+    // All pictures are shown, or a screenshot could be mistaken for a logo that is readable or known.
+    return candidates.some(({ isKnown, isReadable }) => !isKnown && !isReadable) ? candidates : [];
   });
   return (
     <Card title={t('knownPictures.title')}>
@@ -75,7 +80,7 @@ export function KnownPicturesEditor({ value: pictures, onChange }: FieldProps<Kn
 }
 
 interface PictureDialogProps {
-  readonly found: readonly FoundPicture[];
+  readonly found: readonly Candidate[];
   onAdd(pictures: KnownPictures): void;
   onClose(): void;
 }
@@ -95,6 +100,11 @@ function PictureDialog({ found, onAdd, onClose }: PictureDialogProps) {
   const selected = choices
     .filter(({ isSelected }) => isSelected)
     .map(({ sha256, description }) => ({ sha256, description: description.trim() }));
+  const describe = ({ sha256, width, height, isKnown, isReadable }: Candidate): string => {
+    const status = isReadable ? t('knownPictures.readable') : t('knownPictures.unreadable');
+    const size = width > 0 ? [`${width} × ${height} px`] : [];
+    return [...size, shortHash(sha256), isKnown ? t('knownPictures.known') : status].join(' · ');
+  };
   return (
     <FormDialog
       title={t('knownPictures.dialog')}
@@ -104,12 +114,13 @@ function PictureDialog({ found, onAdd, onClose }: PictureDialogProps) {
       onSubmit={() => onAdd(selected)}
       onClose={onClose}
     >
-      {choices.map(({ sha256, name, width, height, description, isSelected }, index) => (
-        <Stack key={sha256} gap="xs">
+      {choices.map(({ description, isSelected, ...picture }, index) => (
+        <Stack key={picture.sha256} gap="xs">
           <Checkbox
-            label={name}
+            label={picture.name}
             classNames={{ label: 'sg-long' }}
-            description={width > 0 ? `${width} × ${height} px · ${shortHash(sha256)}` : shortHash(sha256)}
+            description={describe(picture)}
+            disabled={picture.isKnown}
             checked={isSelected}
             onChange={(event) => update(index, { isSelected: event.currentTarget.checked })}
           />

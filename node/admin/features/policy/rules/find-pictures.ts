@@ -1,5 +1,4 @@
 /** Lists the pictures in a file that an operator could mark as known. It parses untrusted input, and runs in a dry run's thread. */
-import { hash } from 'node:crypto';
 import { asBuffer } from '#domain/formats/mime/text.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { Message } from '#domain/kernel/text/message.ts';
@@ -7,6 +6,7 @@ import type { ScopedQuery } from '#domain/policy/content/inspection.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import { isPicture, sniffMediaType } from '#node/formats/documents/file-type.ts';
 import { inspectMessage } from '#node/formats/inspection/inspect-message.ts';
+import { identifyPicture } from '#node/formats/inspection/picture-judge.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import { readMessageFile } from './dry-run-message.ts';
 import type { FoundPicture } from './policy-types.ts';
@@ -27,13 +27,15 @@ export type PictureResult =
   | { readonly kind: 'refused'; readonly reason: Message }
   | { readonly kind: 'pictures'; readonly pictures: readonly FoundPicture[] };
 
-/** For a picture, the result is that picture. For a message, it is those that make it unreadable. */
+/** For a picture, the result is that picture. For a message, it is all its pictures, the unreadable ones first. */
 export async function findPictures(
   { file }: PictureRequest,
   documents: DocumentPort,
 ): Promise<PictureResult> {
-  if (isPicture(sniffMediaType(asBuffer(file))))
-    return { kind: 'pictures', pictures: [{ sha256: hash('sha256', file), name: '', width: 0, height: 0 }] };
+  if (isPicture(sniffMediaType(asBuffer(file)))) {
+    const { hash: sha256, width, height } = identifyPicture(file);
+    return { kind: 'pictures', pictures: [{ sha256, name: '', width, height, isReadable: false }] };
+  }
   const message = readMessageFile(file);
   if ('code' in message) {
     const isOtherFile = message.code === 'testMessage.noHeader';
@@ -44,10 +46,11 @@ export async function findPictures(
   const pictures = new Map<string, FoundPicture>();
   await inspectMessage(message.octets, parsed.value, [READ_EVERYTHING], {
     documents,
-    onUnreadablePicture({ hash: sha256, name, width, height }) {
-      if (pictures.size < PICTURES_MAX && !pictures.has(sha256))
-        pictures.set(sha256, { sha256, name, width, height });
+    onPicture({ hash: sha256, ...picture }) {
+      // The same picture can be readable in one place and unreadable in another.
+      if (pictures.get(sha256)?.isReadable !== false) pictures.set(sha256, { sha256, ...picture });
     },
   });
-  return { kind: 'pictures', pictures: [...pictures.values()] };
+  const sorted = [...pictures.values()].sort((a, b) => Number(a.isReadable) - Number(b.isReadable));
+  return { kind: 'pictures', pictures: sorted.slice(0, PICTURES_MAX) };
 }

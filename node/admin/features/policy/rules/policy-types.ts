@@ -120,6 +120,8 @@ export interface FoundPicture {
   /** In pixels; 0 if unknown. */
   readonly width: number;
   readonly height: number;
+  /** True if it does not make its message unreadable. False for a picture file, which is not examined. */
+  readonly isReadable: boolean;
 }
 
 /** The rule set's owner. If absent, the shared rule set, which applies to organisations without their own. */

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto';
 import { after, describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { createDocumentProcesses } from '#node/formats/inspection/document-processes.ts';
-import { inspectMessage, type UnreadablePicture } from '#node/formats/inspection/inspect-message.ts';
+import { type InspectedPicture, inspectMessage } from '#node/formats/inspection/inspect-message.ts';
 import { orient } from '#node/formats/pictures/grey-picture.ts';
 import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
 import { file, findings, withFiles } from '#test/support/node/formats/inspection/messages.ts';
@@ -159,17 +159,21 @@ describe('pictures without OCR', () => {
       const queries = [
         { query: { words: [], patterns: ['/x/'], detectors: [] }, in: ['attachments'] as const },
       ];
-      const listed: UnreadablePicture[] = [];
+      const listed: InspectedPicture[] = [];
       const options = {
         documents: read,
-        onUnreadablePicture: (picture: UnreadablePicture) => listed.push(picture),
+        onPicture: (picture: InspectedPicture) => listed.push(picture),
       };
       await inspectMessage(octets, parsed(octets), queries, options);
       const [known] = await inspectMessage(octets, parsed(octets), queries, {
         ...options,
         knownPictures: new Set([id]),
       });
-      assert.deepEqual(listed, [{ hash: id, width: 827, height: 1169, name }]);
+      const picture = { hash: id, width: 827, height: 1169, name };
+      assert.deepEqual(listed, [
+        { ...picture, isReadable: false },
+        { ...picture, isReadable: true },
+      ]);
       assert.deepEqual(known!.unreadable, []);
     }
   });
