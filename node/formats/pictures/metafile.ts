@@ -1,7 +1,8 @@
 /**
  * What Windows wraps in a metafile when something is pasted as a picture: a bitmap ([MS-WMF] §2.2.2.3), or the text of a
- * table ([MS-EMF] §2.3.5.8).
+ * table ([MS-EMF] §2.3.5.8, [MS-WMF] §2.3.3.5 and §2.3.3.6).
  */
+import { decodeCodePage, WESTERN_CODE_PAGE } from '#domain/formats/tnef/code-page.ts';
 import { countPixels, readDimensions } from './dimensions.ts';
 
 /** The size of the header, a width and a height below 65,536, one plane, the depth, and no compression. */
@@ -15,7 +16,18 @@ const BITMAP_HEADER_BYTES = 40;
 const FILE_HEADER_BYTES = 14;
 const SEARCH_BYTES = 4096;
 const EMR_EXTTEXTOUTW = 84;
+/** The placeable header is optional. */
+const WMF_HEADER = /^(?:\xd7\xcd\xc6\x9a.{18})?[\x01\x02]\0\x09\0.{14}/s;
+const META_TEXTOUT = 0x0521;
+const META_EXTTEXTOUT = 0x0a32;
+const ETO_OPAQUE = 0x02;
+const ETO_CLIPPED = 0x04;
 const ETO_GLYPH_INDEX = 0x10;
+
+interface TextRun {
+  readonly y: number;
+  readonly text: string;
+}
 
 /** Returns a BMP file, or null unless most of `bytes` is one bitmap. A bare device-independent bitmap counts too. */
 export function unwrapBitmap(bytes: Buffer): Buffer | null {
@@ -50,19 +62,48 @@ export function countBitmapPixels(bytes: Buffer): number {
 
 /** Texts at one height form a row. Empty for other formats. */
 export function readMetafileText(bytes: Buffer): string {
-  if (bytes.toString('latin1', 40, 44) !== ' EMF') return '';
+  const isEmf = bytes.toString('latin1', 40, 44) === ' EMF';
   let text = '';
   let lastY: number | undefined;
+  for (const run of isEmf ? readEmfText(bytes) : readWmfText(bytes)) {
+    text += (run.y === lastY ? '\t' : '\n') + run.text;
+    lastY = run.y;
+  }
+  return text === '' ? '' : `${text}\n`;
+}
+
+function* readEmfText(bytes: Buffer): Generator<TextRun> {
   for (let at = 0; at + 8 <= bytes.length; ) {
     const record = bytes.subarray(at, at + Math.max(8, bytes.readUInt32LE(at + 4)));
     at += record.length;
     if (record.readUInt32LE(0) !== EMR_EXTTEXTOUTW || record.length < 56) continue;
     if (record.readUInt32LE(52) & ETO_GLYPH_INDEX) continue;
-    const y = record.readInt32LE(40);
     const start = record.readUInt32LE(48);
-    text +=
-      (y === lastY ? '\t' : '\n') + record.toString('utf16le', start, start + 2 * record.readUInt32LE(44));
-    lastY = y;
+    const text = record.toString('utf16le', start, start + 2 * record.readUInt32LE(44));
+    yield { y: record.readInt32LE(40), text };
   }
-  return text === '' ? '' : `${text}\n`;
+}
+
+/** A record starts with its size in 16-bit words, and its type. The character sets of fonts are ignored. */
+function* readWmfText(bytes: Buffer): Generator<TextRun> {
+  const header = WMF_HEADER.exec(bytes.toString('latin1', 0, 64));
+  if (header === null) return;
+  for (let at = header[0].length; at + 6 <= bytes.length; ) {
+    const record = bytes.subarray(at, at + Math.max(6, 2 * bytes.readUInt32LE(at)));
+    at += record.length;
+    if (record.length < 14) continue;
+    const type = record.readUInt16LE(4);
+    if (type === META_TEXTOUT) {
+      const text = decodeCodePage(WESTERN_CODE_PAGE, record.subarray(8, 8 + record.readUInt16LE(6)));
+      yield { y: record.readInt16LE(record.length - 4), text };
+    } else if (type === META_EXTTEXTOUT && !(record.readUInt16LE(12) & ETO_GLYPH_INDEX)) {
+      const length = record.readUInt16LE(10);
+      // Some programs set an option that calls for a rectangle, but leave the rectangle out.
+      const hasRectangle =
+        record.readUInt16LE(12) & (ETO_OPAQUE | ETO_CLIPPED) && record.length >= 22 + length;
+      const start = hasRectangle ? 22 : 14;
+      const text = decodeCodePage(WESTERN_CODE_PAGE, record.subarray(start, start + length));
+      if (text !== '') yield { y: record.readInt16LE(6), text };
+    }
+  }
 }
