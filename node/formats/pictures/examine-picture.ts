@@ -46,9 +46,9 @@ interface Lines {
 function findLines(view: GreyPicture): Lines | null {
   const found = findWriting(view);
   if (found === null) return null;
-  const plain = found.filter(({ hasPlainBackground }) => hasPlainBackground);
+  const plain = found.phrases.filter(({ hasPlainBackground }) => hasPlainBackground);
   const isPhoto = measureContinuousTone(view, plain) >= PHOTO_SHARE_MIN;
-  const phrases = isPhoto ? plain : found;
+  const phrases = isPhoto ? [...plain, ...found.labels] : found.phrases;
   return { view, phrases, isPhoto, letters: countLetters(phrases) };
 }
 

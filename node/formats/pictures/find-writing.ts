@@ -44,21 +44,68 @@ const EDGES_PER_LETTER = 3.4;
 const LETTER_WIDTH_MIN = 0.5;
 /** The share of a phrase's box and margin that must have the shade of the background. */
 const PAPER_SHARE_MIN = 0.4;
+/** Anything smaller or shorter in a photo is mostly texture. */
+const LABEL_LETTERS_MIN = 5;
+const LABEL_HEIGHT_MIN = 6;
+const SAMPLES_PER_SIDE = 8;
+
+export interface Writing {
+  readonly phrases: readonly Phrase[];
+  /** Phrases on a plain background, such as a label in a photo, that are part of one in `phrases` without such a background. */
+  readonly labels: readonly Phrase[];
+}
 
 /** Returns null for a picture that is too intricate to search. */
-export function findWriting(picture: GreyPicture): Phrase[] | null {
+export function findWriting(picture: GreyPicture): Writing | null {
   const edges = markEdges(picture);
-  const strokes = traceStrokes(edges, picture.width);
-  const phrases: Phrase[] = [];
+  const chains = joinStrokes(traceStrokes(edges, picture.width), picture.height);
+  const phrases = measureChains(picture, edges, chains);
+  if (phrases === null) return null;
+  // A chain that starts in the texture of a photo may run on into a line of print.
+  const strokesOnPaper = chains
+    .filter((chain) => !phrases.get(chain)?.hasPlainBackground)
+    .flatMap(({ strokes }) => strokes.filter((stroke) => isOnPaper(picture, stroke)));
+  const labels = measureChains(picture, edges, joinStrokes(strokesOnPaper, picture.height));
+  if (labels === null) return null;
+  return {
+    phrases: [...phrases.values()],
+    labels: [...labels.values()].filter(
+      ({ hasPlainBackground, letters }) => hasPlainBackground && letters >= LABEL_LETTERS_MIN,
+    ),
+  };
+}
+
+function measureChains(picture: GreyPicture, edges: Uint8Array, chains: Chain[]): Map<Chain, Phrase> | null {
+  const phrases = new Map<Chain, Phrase>();
   // Nested outlines would otherwise take quadratic time.
   let pixelsLeft = 8 * picture.pixels.length;
-  for (const box of joinStrokes(strokes, picture.height)) {
-    pixelsLeft -= (box.right - box.left) * (box.bottom - box.top);
+  for (const chain of chains) {
+    pixelsLeft -= (chain.right - chain.left) * (chain.bottom - chain.top);
     if (pixelsLeft < 0) return null;
-    const phrase = measurePhrase(picture, edges, box);
-    if (phrase) phrases.push(phrase);
+    const phrase = measurePhrase(picture, edges, chain);
+    if (phrase) phrases.set(chain, phrase);
   }
   return phrases;
+}
+
+/** Whether enough of a square around the stroke has its lightest or its darkest shade. Takes constant time. */
+function isOnPaper({ width, height, pixels }: GreyPicture, { left, top, right, bottom }: Box): boolean {
+  if (bottom - top < LABEL_HEIGHT_MIN) return false;
+  const step = (1.5 * (bottom - top)) / (SAMPLES_PER_SIDE - 1);
+  const locate = (middle: number, index: number, size: number): number =>
+    Math.min(size - 1, Math.max(0, Math.floor(middle + (index - (SAMPLES_PER_SIDE - 1) / 2) * step)));
+  const shades: number[] = [];
+  for (let row = 0; row < SAMPLES_PER_SIDE; row += 1) {
+    const rowStart = locate((top + bottom) / 2, row, height) * width;
+    for (let column = 0; column < SAMPLES_PER_SIDE; column += 1)
+      shades.push(pixels[rowStart + locate((left + right) / 2, column, width)]!);
+  }
+  const darkest = Math.min(...shades);
+  const lightest = Math.max(...shades);
+  const tolerance = (lightest - darkest) / 6;
+  return [darkest, lightest].some(
+    (paper) => shades.filter((shade) => Math.abs(shade - paper) <= tolerance).length >= shades.length / 2,
+  );
 }
 
 const RISING = 1;
@@ -116,7 +163,7 @@ function traceStrokes(edges: Uint8Array, width: number): Box[] {
 }
 
 interface Chain extends Box {
-  strokes: number;
+  readonly strokes: Box[];
   /** The rows of the last full-size stroke, so that a chain can follow a slanted line. */
   lineTop: number;
   lineBottom: number;
@@ -130,10 +177,10 @@ function joinStrokes(strokes: Box[], pictureHeight: number): Chain[] {
     const { top, bottom } = stroke;
     let chain = recent[(top + bottom) >> 1]!.findLast((candidate) => continues(candidate, stroke));
     if (chain === undefined) {
-      chain = { ...stroke, strokes: 0, lineTop: top, lineBottom: bottom };
+      chain = { ...stroke, strokes: [], lineTop: top, lineBottom: bottom };
       chains.push(chain);
     }
-    chain.strokes += 1;
+    chain.strokes.push(stroke);
     chain.top = Math.min(chain.top, top);
     chain.bottom = Math.max(chain.bottom, bottom);
     chain.right = Math.max(chain.right, stroke.right);
@@ -146,7 +193,7 @@ function joinStrokes(strokes: Box[], pictureHeight: number): Chain[] {
       if (!row.includes(chain) && row.push(chain) > 3) row.shift();
     }
   }
-  return chains.filter((chain) => chain.strokes >= 2);
+  return chains.filter((chain) => chain.strokes.length >= 2);
 }
 
 function continues(chain: Chain, stroke: Box): boolean {
@@ -155,7 +202,7 @@ function continues(chain: Chain, stroke: Box): boolean {
   const overlap = Math.min(chain.lineBottom, stroke.bottom) - Math.max(chain.lineTop, stroke.top);
   // Fragments, such as the end of a bar, belong to the letters around them, but not to a rule.
   const isFragment =
-    chain.strokes > 2 && stroke.left <= chain.right + lineHeight / 2 && height * 8 > lineHeight;
+    chain.strokes.length > 2 && stroke.left <= chain.right + lineHeight / 2 && height * 8 > lineHeight;
   return (
     overlap * 2 >= Math.min(lineHeight, height) &&
     height <= lineHeight * HEIGHT_RATIO_MAX &&

@@ -92,6 +92,19 @@ describe('pictures with Tesseract', () => {
     await check(attached(toJpeg(drawPhoto(400, 300))), ['attachments no-text']);
   });
 
+  it('reads a label in a photo whose texture runs into the line', async () => {
+    const photo = drawPhoto(900, 600);
+    const label = drawText(240, 60, 24, ['PAT-4410231']);
+    for (let y = 0; y < label.height; y += 1) {
+      const start = (300 + y) * photo.width;
+      // A fence of many shades, as high as the print.
+      if (y >= 18 && y < 42)
+        for (let x = 0; x < 600; x += 1) photo.pixels[start + x] = (Math.floor(x / 3) * 97) % 256;
+      photo.pixels.set(label.pixels.subarray(y * label.width, (y + 1) * label.width), start + 600);
+    }
+    await check(await inWord(toPng(photo), REPORT), ['attachments 1']);
+  });
+
   it('does not clear print that is too small or upside down', async () => {
     await check(pasted(toPng(drawText(300, 100, 5, [...TABLE, ...TABLE, ...TABLE]))), ['body no-text']);
     await check(pasted(toPng(orient(ROWS, 3))), ['body no-text']);
