@@ -8,7 +8,7 @@ import { asBuffer } from '#domain/formats/mime/text.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 import { countPixels, readDimensions } from '#node/formats/pictures/dimensions.ts';
 import { countBitmapPixels, readMetafileText, unwrapBitmap } from '#node/formats/pictures/metafile.ts';
-import { isShapedLikePage, LOGO_PIXELS_MAX } from '#node/formats/pictures/size-classes.ts';
+import { isShapedLikePage, SMALL_LOGO_PIXELS_MAX } from '#node/formats/pictures/size-classes.ts';
 import { readGzip, readTar, readZip } from './archives.ts';
 import { readBzip2 } from './bzip2.ts';
 import { detectCompoundType, readCompoundFile } from './compound-document.ts';
@@ -163,11 +163,11 @@ async function readMbox(bytes: Buffer, context: ReaderContext): Promise<void> {
     await context.readFile(message!);
 }
 
-/** For a picture of unknown dimensions: whether there is room for a scan in what is not decoded, which is all but `bitmap`. */
-function mayHideScan(file: Buffer, bitmap: Buffer | null): boolean {
+/** For a picture of unknown dimensions: whether there is room for text in what is not decoded, which is all but `bitmap`. */
+function mayHideText(file: Buffer, bitmap: Buffer | null): boolean {
   const type = sniffMediaType(file);
-  if (isPicture(type) && !DRAWING_TYPES.test(type)) return file.length >= LARGE_PICTURE_BYTES;
-  return countBitmapPixels(file) - countPixels(bitmap && readDimensions(bitmap)) > LOGO_PIXELS_MAX;
+  if (isPicture(type) && !DRAWING_TYPES.test(type)) return true;
+  return countBitmapPixels(file) - countPixels(bitmap && readDimensions(bitmap)) > SMALL_LOGO_PIXELS_MAX;
 }
 
 class FileReaderContext implements ReaderContext {
@@ -237,7 +237,7 @@ class FileReaderContext implements ReaderContext {
     let bytes = file;
     if (readDimensions(file) === null) {
       const bitmap = unwrapBitmap(file);
-      if (mayHideScan(file, bitmap)) this.#handOverPicture(file, 'attached');
+      if (mayHideText(file, bitmap)) this.#handOverPicture(file, 'attached');
       bytes = bitmap ?? file;
     }
     if (isPageSized ?? isShapedLikePage(readDimensions(bytes))) this.#handOverPicture(bytes, 'page');

@@ -1,7 +1,7 @@
 /** Decides whether a picture makes a message unreadable, wherever it is (ADR 0045). Pure. */
 import type { PicturePlacement } from '#node/formats/documents/reader-context.ts';
 import type { Dimensions } from '#node/formats/pictures/dimensions.ts';
-import { isLogoSized } from '#node/formats/pictures/size-classes.ts';
+import { isLogoSized, isSmallLogoSized } from '#node/formats/pictures/size-classes.ts';
 import type { PictureReading } from './port.ts';
 
 /** A portrait in a signature. */
@@ -27,8 +27,8 @@ export function isPictureReadable(
   if (placement === 'page') return false;
   if (placement === 'figure') return reading !== null;
   if (placement === 'illustration') {
-    // Without dimensions it is a drawing or a small file, as the reader has checked.
-    return reading === null ? size === null || isLogoSized(size) : isIllustrationReadable(reading);
+    // Without dimensions it is a drawing, as the reader has checked.
+    return reading === null ? size === null || isSmallLogoSized(size) : isIllustrationReadable(reading);
   }
   if (size === null || reading === null) return false;
   const { isPhoto, isAnimated, letters, recognised } = reading;

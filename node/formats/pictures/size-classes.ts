@@ -8,7 +8,11 @@ const RULE_SIDE_MAX = 4;
 const PAGE = { shortSideMin: 560, longSideMin: 780, bannerRatioMin: 1.85, bannerHeightMax: 1000 };
 /** The proportions of US Letter and of the A series. */
 const PAPER_RATIOS = [11 / 8.5, Math.SQRT2];
-export const LOGO_PIXELS_MAX = 512 * 512;
+const LOGO_PIXELS_MAX = 512 * 512;
+/** What may pass in a document without being decoded. A screenshot of a few rows is larger. */
+export const SMALL_LOGO_PIXELS_MAX = 300 * 100;
+/** A screenshot of a single row is wider. */
+const SMALL_LOGO_SIDE_MAX = 300;
 /** A signature's banner, such as 600 × 200, is often sent at twice its size for high-resolution screens. */
 const BANNER = { heightMax: 500, ratioMin: 3, widthMax: 2000 };
 
@@ -38,3 +42,6 @@ export function isLogoSized({ width, height }: Dimensions): boolean {
     height <= BANNER.heightMax && width <= BANNER.widthMax && width >= height * BANNER.ratioMin;
   return isBanner || width * height <= LOGO_PIXELS_MAX;
 }
+
+export const isSmallLogoSized = ({ width, height }: Dimensions): boolean =>
+  width * height <= SMALL_LOGO_PIXELS_MAX && Math.max(width, height) <= SMALL_LOGO_SIDE_MAX;

@@ -120,13 +120,17 @@ describe('pictures without OCR', () => {
   const strips = (count: number): Buffer[] => Array(count).fill(toDib(blankPicture(828, 1170 / count)));
   for (const [name, picture] of Object.entries({
     'a fax in TIFF': tiff(1728, 1143),
+    'a cropped screenshot in TIFF': tiff(381, 243),
+    'one row in TIFF': tiff(600, 30),
+    'a short HEIC file': Buffer.from('\0\0\0\x18ftypheic'),
+    'a metafile with a cropped screenshot': metafile(toPng(drawWriting(381, 243, 9, 40))),
     'a HEIC file': Buffer.concat([Buffer.from('\0\0\0\x18ftypheic'), shapes]),
     'a metafile with a PNG file': metafile(PAGE),
     'a metafile with a late bitmap': metafile(shapes, ...strips(1)),
     'a metafile with two halves': metafile(...strips(2)),
     'a metafile with strips': metafile(...strips(30)),
   }))
-    it(`reports a large picture in a document that it cannot decode: ${name}`, async () =>
+    it(`reports a picture in a document that it cannot decode: ${name}`, async () =>
       check(await inWord(picture, REPORT), IN_ATTACHMENT));
 
   it('passes drawings and small pictures in a document that it cannot decode', async () => {

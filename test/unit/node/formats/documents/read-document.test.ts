@@ -7,7 +7,7 @@ import { read } from '#test/support/node/formats/documents/read.ts';
 
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 const wide = (text: string): Buffer => Buffer.from(text, 'utf16le');
-const PNG = latin1('\x89PNG\r\n\x1a\n\0\0\0\rIHDR');
+const PNG = latin1('\x89PNG\r\n\x1a\n\0\0\0\rIHDR\0\0\0\x64\0\0\0\x28');
 
 async function textOf(content: Buffer | string): Promise<string> {
   const { text, causes } = await read(content);
