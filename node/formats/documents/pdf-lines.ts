@@ -1,5 +1,6 @@
 /** Arranges the text of a PDF page in lines and cells by its position, whatever the order in which it was drawn. */
-import type { TextBox, TextRun } from './pdf-runs.ts';
+import { removeOverprint } from './pdf-overprint.ts';
+import { estimateWidth, type TextBox, type TextRun } from './pdf-runs.ts';
 
 export interface Cell {
   readonly text: string;
@@ -47,7 +48,7 @@ export function arrangeLines(
   pageAngle: number,
 ): Line[][] {
   const byDirection = Map.groupBy(
-    runs.entries(),
+    removeOverprint(runs).entries(),
     ([, { angle }]) => (Math.round((angle / (2 * Math.PI)) * DIRECTIONS) + DIRECTIONS) % DIRECTIONS,
   );
   const groups = [...byDirection.values()]
@@ -94,10 +95,6 @@ function placeBox({ text, rect, isMultiline }: TextBox, angle: number): Piece[] 
     separator: '',
   }));
 }
-
-/** In multiples of the font size. PDF.js gives only the width of a whole run. */
-export const estimateWidth = (text: string): number =>
-  (text.length + text.replace(/[ .,:|()ijlt]/g, '').length) / 4;
 
 /** Leaves out the blanks of `Name ____ BSN ____`, so that what is typed on them follows its own label. */
 function splitAtBlanks(piece: Piece): Piece[] {

@@ -11,6 +11,7 @@ export interface TextRun {
   readonly angle: number;
   readonly width: number;
   readonly size: number;
+  readonly font: string;
   /** What separates it from the run that was drawn before it. */
   readonly separator: string;
 }
@@ -37,6 +38,20 @@ export interface Annotation {
   readonly fileId?: string;
 }
 
+/** The first letter of a ligature (T, c, f, s or t) and the others, each with its two bytes swapped. */
+const SWAPPED_LIGATURE =
+  /[\u5400\u6300\u6600\u7300\u7400][\u6200\u6600\u6800\u6900\u6a00\u6b00\u6c00\u7400\u7900\u7a00\ucf00\ud200\udd00]+/gu;
+/** In a ligature of three letters, the codes of the last two may be added up. */
+const ADDED_LETTERS: Readonly<Record<string, string>> = { '\ucf00': 'fi', '\ud200': 'fl', '\udd00': 'ti' };
+
+/** Ghostscript writes the letters of a ligature in the wrong byte order, which turns them into rare Chinese characters. */
+export const repairLigatures = (text: string): string =>
+  text.replace(SWAPPED_LIGATURE, (ligature) =>
+    Array.from(ligature, (unit) => ADDED_LETTERS[unit] ?? String.fromCharCode(unit.charCodeAt(0) >> 8)).join(
+      '',
+    ),
+  );
+
 /** In drawing order. */
 export async function readTextRuns(page: PDFPageProxy): Promise<TextRun[]> {
   const runs: TextRun[] = [];
@@ -48,12 +63,13 @@ export async function readTextRuns(page: PDFPageProxy): Promise<TextRun[]> {
     else {
       const [a, b, , , x, y] = item.transform as [number, number, number, number, number, number];
       runs.push({
-        text: item.str,
+        text: repairLigatures(item.str),
         x,
         y,
         angle: Math.atan2(b, a),
         width: item.width,
         size: item.height || Math.hypot(a, b) || 1,
+        font: item.fontName,
         separator: last === null ? '' : gapBetween(last, item, gap),
       });
       last = item;
@@ -77,6 +93,10 @@ function gapBetween(left: TextItem, right: TextItem, defaultGap: string): string
   if (Math.abs(distance) > size) return '\t';
   return distance > size / 4 ? ' ' : defaultGap;
 }
+
+/** In multiples of the font size. PDF.js gives only the width of a whole run. */
+export const estimateWidth = (text: string): number =>
+  (text.length + text.replace(/[ .,:|()ijlt]/g, '').length) / 4;
 
 export const joinRuns = (runs: readonly TextRun[]): string =>
   runs.length === 0 ? '' : `${runs.map(({ separator, text }) => separator + text).join('')}\n`;

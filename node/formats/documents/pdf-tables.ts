@@ -1,5 +1,6 @@
 /** Writes the lines of PDF pages as rows, in which cells that stand below each other follow the same number of tabs. */
-import { type Cell, estimateWidth, type Line } from './pdf-lines.ts';
+import type { Cell, Line } from './pdf-lines.ts';
+import { estimateWidth } from './pdf-runs.ts';
 
 interface Column {
   left: number;

@@ -1,6 +1,8 @@
 /** Reads a PDF with PDF.js: pages, form fields, annotations, bookmarks and attached files. Nothing is executed. */
 import type { PDFDocumentProxy } from 'unpdf/pdfjs';
 import { Lock } from '#domain/kernel/lock.ts';
+import { isGarbled } from './pdf-garbled.ts';
+import { readSpacedLines } from './pdf-letter-spacing.ts';
 import { PageWriter } from './pdf-page-writer.ts';
 import { PdfPictures } from './pdf-pictures.ts';
 import { type Annotation, joinLines, joinRuns, readTextRuns } from './pdf-runs.ts';
@@ -97,21 +99,24 @@ async function readContent(
   const attachmentIds = new Set((await pdf.getAttachments())?.keys());
   const pageWriter = new PageWriter(context);
   let hasText = false;
+  let spacedLines = '';
   try {
     for (let pageNumber = 1; pageNumber <= pdf.numPages; pageNumber += 1) {
       const page = await pdf.getPage(pageNumber);
       const runs = await readTextRuns(page);
       const annotations = (await page.getAnnotations({ intent: 'any' })) as Annotation[];
       pageWriter.write(runs, annotations, page.rotate);
+      if (!context.isPreview) spacedLines += await readSpacedLines(page, runs);
       for (const { fileId } of annotations) if (fileId) attachmentIds.add(fileId);
       const visible = joinRuns(runs).replace(/\s+/g, '');
-      if (isGarbled(visible)) context.reportUnreadable('no-text');
+      if (isGarbled(runs)) context.reportUnreadable('no-text');
       await pictures.addPage(page, runs, visible.length);
       hasText ||= visible !== '';
       page.cleanup();
     }
   } finally {
     pageWriter.end();
+    context.writeAuxiliary(spacedLines);
   }
   if (!hasText) context.reportUnreadable('no-text');
   const info = (await pdf.getMetadata()).info as Readonly<Record<string, unknown>>;
@@ -153,9 +158,3 @@ async function readAttachments(
     files.push(Buffer.from(content));
   }
 }
-
-/** A font without a Unicode map yields glyph ids, many of which are control characters. */
-const isGarbled = (text: string): boolean =>
-  text.length >= 20 &&
-  (text.replace(/[^\0-\x1f\ufffd]+/g, '').length * 12 > text.length ||
-    text.replace(/[^\ue000-\uf8ff]+/g, '').length * 2 > text.length);

@@ -1,0 +1,97 @@
+/**
+ * Recognises the text of a PDF font that has no Unicode map. It comes out as the numbers of the glyphs, which, depending on how the
+ * font counts them, look like control characters, symbols, punctuation or the wrong letters.
+ */
+import type { TextRun } from './pdf-runs.ts';
+
+const CHARACTERS_MIN = 20;
+/** Bullets, tick boxes and ratings use fewer different symbols than any sentence has letters. */
+const ALPHABET_MIN = 12;
+/** The frequencies of letters mean little in a shorter text. */
+const SAMPLE_MIN = 60;
+
+// A font is judged alone if it has this much of a page, so that a readable letterhead does not hide it.
+const FONT_CHARACTERS_MIN = 100;
+const FONT_SHARE_MIN = 0.2;
+
+/** Without Braille and the lines and blocks of text tables. */
+const SYMBOL = /[[\p{So}\p{Co}\p{Cn}\p{Cc}]--[\u2500-\u259f\u2800-\u28ff]]/gv;
+const ACCENTED_LETTER = /[\u00a1-\u024f]/g;
+/** Where a font that numbers its glyphs from the space onwards has the first letters of the text. */
+const FIRST_PUNCTUATION = [...'!"#$%&\'()*'];
+/** The commonest letters of the languages of Western Europe. */
+const COMMON_LETTERS = [...'etainsro'].map((letter) => letter.charCodeAt(0));
+const ASCII_SIZE = 128;
+/** The alphabets from Greek to Balinese, most of which have a block of 128 code points each. */
+const ALPHABET_LETTER = /[\u0370-\u1cff]/g;
+const ALPHABET_BLOCK_SIZE = 128;
+const MIXED_ALPHABETS_MIN = 10;
+
+export function isGarbled(runs: readonly TextRun[]): boolean {
+  const page = joinVisible(runs);
+  const fontCharactersMin = Math.max(FONT_CHARACTERS_MIN, FONT_SHARE_MIN * page.length);
+  const fonts = [...Map.groupBy(runs, ({ font }) => font).values()]
+    .map(joinVisible)
+    .filter(({ length }) => length >= fontCharactersMin && length < page.length)
+    .filter((text) => new Set(text).size >= ALPHABET_MIN);
+  return [page, ...fonts].some(isGlyphNumbers);
+}
+
+const joinVisible = (runs: readonly TextRun[]): string =>
+  runs.map(({ text }) => text.replace(/\s+/g, '')).join('');
+
+const countCharacters = (text: string, pattern: RegExp): number =>
+  text.length - text.replace(pattern, '').length;
+
+const isGlyphNumbers = (text: string): boolean =>
+  text.length >= CHARACTERS_MIN &&
+  (countCharacters(text, /[\0-\x1f\ufffd]/g) * 12 > text.length ||
+    countCharacters(text, /[\ue000-\uf8ff]/g) * 2 > text.length ||
+    isWrittenIn(text, SYMBOL) ||
+    isWrittenIn(text, ACCENTED_LETTER) ||
+    (text.length >= SAMPLE_MIN && (isPunctuation(text) || isShifted(text) || mixesAlphabets(text))));
+
+/** Whether such characters make up most of the text, and are as varied as letters. */
+function isWrittenIn(text: string, pattern: RegExp): boolean {
+  const counts = new Map<string, number>();
+  for (const [character] of text.matchAll(pattern)) counts.set(character, (counts.get(character) ?? 0) + 1);
+  const descending = [...counts.values()].sort((a, b) => b - a);
+  const total = descending.reduce((sum, count) => sum + count, 0);
+  const [first = 0, second = 0] = descending;
+  return total * 2 > text.length && counts.size >= ALPHABET_MIN && (first + second) * 2 < total;
+}
+
+/** As in `!"#$%&#'`. Formulas and tables use only some of these signs, and source code has words between them. */
+function isPunctuation(text: string): boolean {
+  const counts = FIRST_PUNCTUATION.map((sign) => text.length - text.replaceAll(sign, '').length);
+  return (
+    counts.filter((count) => count * 200 > text.length).length >= FIRST_PUNCTUATION.length - 2 &&
+    counts.reduce((sum, count) => sum + count, 0) * 5 > text.length &&
+    countCharacters(text, /[a-z]{3,}/g) * 10 < text.length
+  );
+}
+
+/** As in `SDWLHQW` for `patient`: the text has the letter frequencies of a language only when all its codes are moved. */
+function isShifted(text: string): boolean {
+  const counts = new Uint32Array(ASCII_SIZE);
+  for (let index = 0; index < text.length; index += 1) {
+    const code = text.charCodeAt(index);
+    if (code < ASCII_SIZE) counts[code]! += 1;
+  }
+  const isLanguage = (shift: number): boolean => {
+    const shares = COMMON_LETTERS.map((code) => (counts[code + shift] ?? 0) / text.length);
+    return shares.every((share) => share > 0.015) && shares.reduce((sum, share) => sum + share, 0) > 0.5;
+  };
+  const capitalShift = 'A'.charCodeAt(0) - 'a'.charCodeAt(0);
+  if (isLanguage(0) || isLanguage(capitalShift)) return false;
+  return counts.some((_, code) => isLanguage(code - 'a'.charCodeAt(0)));
+}
+
+/** The thousands of glyphs of a Chinese or Japanese font fall into another alphabet with almost every character. */
+function mixesAlphabets(text: string): boolean {
+  const blocks = (text.match(ALPHABET_LETTER) ?? []).map((letter) =>
+    Math.floor(letter.charCodeAt(0) / ALPHABET_BLOCK_SIZE),
+  );
+  const changes = blocks.filter((block, index) => block !== blocks[index - 1]).length;
+  return new Set(blocks).size >= MIXED_ALPHABETS_MIN && changes * 3 > text.length;
+}
