@@ -114,6 +114,7 @@ export interface RefusalParams {
   'policy.noneAtPosition': { position: string };
   'policy.processingFails': { detail: string };
   'policy.recordsUnreadable': { detail: string };
+  'policy.ruleNameTaken': { rule: string };
   'policy.unknownRoute': { rule: string; route: string };
   'quarantine.externalRecipients': { addresses: readonly string[] };
   'quarantine.notOpened': { detail: string };
