@@ -98,7 +98,7 @@ describe('pictures with Tesseract', () => {
     for (let y = 0; y < label.height; y += 1) {
       const start = (300 + y) * photo.width;
       // A fence of many shades, as high as the print.
-      if (y >= 18 && y < 42)
+      if (y >= 20 && y < 40)
         for (let x = 0; x < 600; x += 1) photo.pixels[start + x] = (Math.floor(x / 3) * 97) % 256;
       photo.pixels.set(label.pixels.subarray(y * label.width, (y + 1) * label.width), start + 600);
     }
