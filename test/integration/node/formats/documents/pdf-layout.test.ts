@@ -157,7 +157,7 @@ describe('pictures', () => {
     'rows-on-background': ['figure'],
     'inline-rows-in-place-of-logo': ['figure', 'figure'],
     'rows-on-empty-screen': ['figure'],
-    'rows-on-photo': ['no print', 'figure'],
+    'rows-on-photo': ['figure', 'figure'],
     'print-in-photo': ['figure'],
     'slides-with-print': ['illustration', 'illustration'],
     'figures-in-report': Array(10).fill('figure'),
