@@ -101,8 +101,9 @@ const VERB_OR_BED =
 const TITLE_AND_VERB = String.raw`${TITLE} [^\s,]+( [^\s,]+)? (${VERB_OR_BED})\b`;
 /** Not "Patient:innen". */
 const PATIENT_LABEL = String.raw`\b(pati[eë]nt(e|in)?|pte?) ?:\s|\bpat\. `;
+const OPENING_QUOTES = '"\u201e\u201c«';
 /** The fields of a record, which is about one patient even if it gives only a name, or none. Not a title in quotes, nor before a phone number. */
-const RECORD_FIELD = String.raw`((^|[^"„“«])diagnos([ei]s|en?)|diagnostic|\b(dx|meds)|medi[ck]ati(ons?|e)|\bbefund|\bindi[ck]ati(on|e)|antécédents) ?:\s*([^\s\d+(_.]|\d[.)])|^impression:\s*[a-z]`;
+const RECORD_FIELD = String.raw`((^|[^${OPENING_QUOTES}])diagnos([ei]s|en?)|diagnostic|\b(dx|meds)|medi[ck]ati(ons?|e)|\bbefund|\bindi[ck]ati(on|e)|antécédents) ?:\s*([^\s\d+(_.]|\d[.)])|^impression:\s*[a-z]`;
 /** Not "Sekretariat von Frau Prof. Ott" or "Secrétariat de M. le Pr Roux". */
 const OWNER_BY_NAME = String.raw`\b(von (herrn|frau)|de m\.) ([^\s.]{5}|[^\s.]{3,4}[\s,])`;
 
