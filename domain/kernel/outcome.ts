@@ -16,6 +16,7 @@ const transient = (code: string): FailureClass => ({ permanent: false, code });
 /** The single source of both the SMTP reply code and the enhanced status code. */
 export const FAILURES = {
   'recipient-key-missing': permanent('7.3'),
+  'encryption-unavailable': permanent('7.3'),
   'phone-number-missing': permanent('7.3'),
   'sms-unavailable': permanent('7.3'),
   'sender-key-missing': permanent('7.3'),

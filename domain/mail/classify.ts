@@ -28,6 +28,7 @@ import { type ConversationFlags, conversationFacts } from '#domain/policy/planni
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 import { type Author, wasForwarded } from './author.ts';
 import { findMismatchedFrom, getHeaderAddresses, isBounce } from './author-claim.ts';
+import { parseEncryptionDemand } from './encrypt-header.ts';
 import { extractMessageProperties, type MessageProperties, sensitivityLabels } from './properties.ts';
 import type { ClassifiedMail, ParsedMail } from './stages.ts';
 import { detectProtection, isWhollyClearSigned } from './structure/protection-kind.ts';
@@ -99,13 +100,19 @@ export function classifyMessage(
   // Ignore commands in a redirected message too, because its author is external.
   const acceptsCommands = mail.header.session.zone !== 'outside' && !wasForwarded(mail.entity.header);
   const commandWords = acceptsCommands ? properties.commandCandidates : [];
+  const demanded =
+    mail.header.session.zone === 'inside' ? parseEncryptionDemand(mail.entity.header) : undefined;
+  const demand = demanded && { ...demanded, isCommand: demanded.isCommand && acceptsCommands };
   const hasAbsentRecipient = participants.recipients.some(({ absent }) => absent);
   const addressed = new Set(
     hasAbsentRecipient ? participants.recipients.map(({ address }) => addressKey(address)) : [],
   );
   return {
     ...mail,
-    facts: buildMailFacts(mail, participants, properties, commandFacts(commandWords, commands)),
+    facts: buildMailFacts(mail, participants, properties, {
+      ...commandFacts(commandWords, commands, demand),
+      ...(demand && { encryptionDemand: demand }),
+    }),
     wordsGiven: commandWords,
     from: from.ok ? from.address.text : null,
     recipientFacts: new Map(
@@ -122,7 +129,7 @@ function buildMailFacts(
   mail: ParsedMail,
   participants: ParticipantFacts,
   properties: MessageProperties,
-  commands: Pick<MailFacts, 'commands' | 'inferredCommands'>,
+  commands: Pick<MailFacts, 'commands' | 'inferredCommands' | 'encryptionDemand'>,
 ): MailFacts {
   const { session, envelope } = mail.header;
   const rootProtection = detectProtection(mail.octets, mail.entity);

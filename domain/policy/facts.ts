@@ -97,6 +97,14 @@ export interface FromSigners extends Readonly<Partial<Record<SignMethod, string>
 }
 
 /** Facts about the message. `header` returns the decoded values of a field, in order. */
+/** What the header field of the Encrypt button or of the preview demands (domain/mail/encrypt-header.ts). */
+export interface EncryptionDemand {
+  /** It also counts as the subject command `secure`. */
+  readonly isCommand: boolean;
+  /** The address keys of the recipients who may get the message unencrypted. */
+  readonly exceptions: ReadonlySet<string>;
+}
+
 export interface MailFacts {
   readonly zone: Zone;
   readonly listener: string;
@@ -164,6 +172,8 @@ export interface MailFacts {
   readonly commands: ReadonlySet<string>;
   /** Those that stand for a misspelling or another product's keyword. Such words are not removed from incoming mail. */
   readonly inferredCommands?: readonly string[] | undefined;
+  /** Only for a message from inside. */
+  readonly encryptionDemand?: EncryptionDemand;
   /** Set when replaying a decision of release 0.3.0 or earlier, which did not combine rules (combine-rules.ts). */
   readonly isFirstMatchOnly?: boolean;
   header(name: string): readonly string[];

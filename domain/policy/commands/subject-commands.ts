@@ -1,5 +1,5 @@
 /** Finds the commands of a rule set in a subject. Pure. */
-import type { MailFacts } from '../facts.ts';
+import type { EncryptionDemand, MailFacts } from '../facts.ts';
 import { hasForeignKeyword } from './foreign-keywords.ts';
 import { isMisspelling } from './mistyped-commands.ts';
 import { FOREIGN_KEYWORD, IN_REPLY, STATUS_TAG_WORDS, TYPED_TAG } from './status-tag-words.ts';
@@ -7,7 +7,7 @@ import { FOREIGN_KEYWORD, IN_REPLY, STATUS_TAG_WORDS, TYPED_TAG } from './status
 type Commands = Readonly<Record<string, readonly string[]>>;
 
 /** The command with which the templates offer encryption. */
-const SECURE = 'secure';
+export const SECURE = 'secure';
 
 /** In the words of a command, `~secure` stands for any misspelling of the command `secure`. */
 const TYPO_PREFIX = '~';
@@ -26,8 +26,10 @@ export const isTypoCommand = (words: string | readonly string[]): boolean =>
 export function commandFacts(
   words: readonly string[],
   commands: Commands,
+  demand?: EncryptionDemand,
 ): Pick<MailFacts, 'commands' | 'inferredCommands'> {
   const subjectWords = [...words, ...(words.some((word) => /^sms ?=/.test(word)) ? [SMS_WORD] : [])];
+  if (demand?.isCommand) subjectWords.push(...(commands[SECURE] ?? []).slice(0, 1));
   const matchedNames = matchCommands(subjectWords, commands);
   const inferred = [...matchedNames].filter(
     (name) => !commands[name]?.some((word) => subjectWords.includes(word)),

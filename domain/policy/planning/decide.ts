@@ -11,8 +11,8 @@ import { monitorReasons } from './monitor-rules.ts';
 import { type Copy, type RecipientPlan, UNPROTECTED } from './plan.ts';
 import { effectiveFacts } from './plan-commands.ts';
 import { withContentFindings } from './plan-content.ts';
-import { planWithConversation } from './plan-conversation.ts';
 import { type DelegateView, planDelegates } from './plan-delegates.ts';
+import { planWithEncryptionDemand } from './plan-encryption-demand.ts';
 import { allFailedLookups, planFailedLookup, withKeysAssumed } from './plan-failed-lookup.ts';
 import { planWithFirstDecision } from './plan-first-decision.ts';
 import { planKeys } from './plan-keys.ts';
@@ -62,7 +62,7 @@ export function decide(ruleSetFor: RuleSetLookup, view: DecisionView): Recipient
     factsByAddress: ReadonlyMap<string, RecipientFacts>,
   ): RecipientPlan => {
     const planFor = (facts: RecipientFacts): RecipientPlan =>
-      planWithConversation(ruleSet, mail, facts, overriddenRules, factsByAddress);
+      planWithEncryptionDemand(ruleSet, mail, facts, overriddenRules, factsByAddress);
     const basePlan = withContentFindings(planFor(recipient), ruleSet, recipient, planFor);
     const delegateView: DelegateView = {
       ruleSet,

@@ -3,6 +3,7 @@
  * command, the rules are evaluated without commands, unless the rule set allows such commands. Pure.
  */
 
+import { SECURE } from '../commands/subject-commands.ts';
 import { getDirection, type MailFacts, type RecipientFacts } from '../facts.ts';
 import { reason } from '../reasons.ts';
 import type { CompiledRuleSet } from '../rules/compile.ts';
@@ -39,9 +40,16 @@ const NO_COMMANDS: ReadonlySet<string> = new Set();
 
 export const omitCommands = (mail: MailFacts): MailFacts => ({ ...mail, commands: NO_COMMANDS });
 
+export const withSecureCommand = (mail: MailFacts): MailFacts => ({
+  ...mail,
+  commands: new Set([...mail.commands, SECURE]),
+});
+
 /** The facts against which the plan's rules were evaluated. */
-export const effectiveFacts = (mail: MailFacts, { ignoresCommands }: RecipientPlan): MailFacts =>
-  ignoresCommands ? omitCommands(mail) : mail;
+export function effectiveFacts(mail: MailFacts, plan: RecipientPlan): MailFacts {
+  if (plan.ignoresCommands) return omitCommands(mail);
+  return plan.addsSecureCommand ? withSecureCommand(mail) : mail;
+}
 
 export function leavesUnencrypted(
   plan: RecipientPlan,

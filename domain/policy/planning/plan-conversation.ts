@@ -9,7 +9,7 @@ import { type Reason, reason } from '../reasons.ts';
 import type { CompiledRuleSet } from '../rules/compile.ts';
 import { isAtLeastAsProtective } from './compare-plans.ts';
 import { contentEncryption, type RecipientPlan } from './plan.ts';
-import { planWithCommands } from './plan-commands.ts';
+import { planWithCommands, withSecureCommand } from './plan-commands.ts';
 import { planLevel } from './protection-order.ts';
 
 /** Takes the same parameters as `planRecipient`. */
@@ -57,7 +57,8 @@ const withoutConversation = (mail: MailFacts): MailFacts => ({ ...mail, conversa
 
 /** The facts with which the rules are evaluated. Whatever any variant needs must be looked up. */
 export function conversationVariants(mail: MailFacts): MailFacts[] {
-  const variants = mail.conversation ? [mail, withoutConversation(mail)] : [mail];
+  const demanded = mail.encryptionDemand ? [mail, withSecureCommand(mail)] : [mail];
+  const variants = mail.conversation ? [...demanded, ...demanded.map(withoutConversation)] : demanded;
   return mail.inferredCommands ? [...variants, ...variants.map(withoutInferredCommands)] : variants;
 }
 

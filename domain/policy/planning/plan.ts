@@ -139,6 +139,8 @@ export interface RecipientPlan {
   readonly awaitsLookup?: Reason;
   /** The rules were evaluated as if the subject contained no commands (plan-commands.ts). */
   readonly ignoresCommands?: true;
+  /** The rules were evaluated with the command `secure` added (plan-encryption-demand.ts). */
+  readonly addsSecureCommand?: true;
   /** The content findings of the rules up to this one. */
   readonly content?: {
     readonly findings: readonly RuleFinding[];

@@ -5,7 +5,7 @@
 
 import { getDirection, type MailFacts, type RecipientFacts, type SignMethod } from '../facts.ts';
 import type { CompiledRuleSet } from '../rules/compile.ts';
-import { planWithConversation } from './plan-conversation.ts';
+import { planWithEncryptionDemand } from './plan-encryption-demand.ts';
 
 /** Empty if the recipient has a personal or assigned key, unless the rule does not allow its kind and discovery applies. */
 export function requiredKeys(
@@ -32,6 +32,6 @@ export function requiredKeys(
     pdf: possible.pdf,
     ...(possible.webmail !== undefined && { webmail: possible.webmail }),
   };
-  planWithConversation(ruleSet, mail, { ...recipient, possible: recording }, overriddenRules);
+  planWithEncryptionDemand(ruleSet, mail, { ...recipient, possible: recording }, overriddenRules);
   return hasKey && [...required].some((method) => possible[method]) ? [] : [...required];
 }

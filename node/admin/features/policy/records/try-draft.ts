@@ -189,6 +189,10 @@ const withDraftContent = ({ draftContent, ...facts }: RecipientFacts): Recipient
 function applyCommands({ commands }: PreparedRuleSet, view: DecisionView): DecisionView {
   return {
     ...view,
-    mail: { ...view.mail, ...commandFacts(view.wordsGiven, commands), isFirstMatchOnly: false },
+    mail: {
+      ...view.mail,
+      ...commandFacts(view.wordsGiven, commands, view.mail.encryptionDemand),
+      isFirstMatchOnly: false,
+    },
   };
 }

@@ -92,7 +92,8 @@ async function passThroughReason(
       return 'a journal report';
     // A report that quotes a whole message may reveal content that was decrypted here, so the rules decide.
     const quotesOriginal = entity.children.some(({ contentType }) => contentType.value === 'message/rfc822');
-    const isExempt = !stripAutomaticMessages && !facts.conversation && !facts.isVisitorReply;
+    const isExempt =
+      !stripAutomaticMessages && !facts.conversation && !facts.isVisitorReply && !facts.encryptionDemand;
     if (isExempt && facts.isBounce) return quotesOriginal ? null : 'a delivery report';
     if (isExempt && isAutomatic(fields)) return 'an automatic reply';
   }

@@ -52,7 +52,11 @@ async function search(
   const searches = new Map<string, ContentSearch[]>();
   for (const [organisation, members] of byOrganisation) {
     const drafts = (await loadDrafts(organisation, callMain)).map((draft) => {
-      const commands = commandFacts(wordsGiven, effectiveCommands(draft.source.commands));
+      const commands = commandFacts(
+        wordsGiven,
+        effectiveCommands(draft.source.commands),
+        message.facts.encryptionDemand,
+      );
       return { draft, draftFacts: { ...message.facts, ...commands } };
     });
     for (const recipient of members) {

@@ -13,6 +13,7 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { addConversationReference, type MarkedConversation } from '#domain/mail/conversation-reference.ts';
 import { type CopyGroup, groupCopies, type RecipientTraits } from '#domain/mail/copy-groups.ts';
+import { ENCRYPT_HEADER } from '#domain/mail/encrypt-header.ts';
 import { deleteFields, type HeaderEdit } from '#domain/mail/headers/rewrite.ts';
 import type { MessageVersion, PlannedMail } from '#domain/mail/stages.ts';
 import { composeSubject } from '#domain/mail/status/compose-subject.ts';
@@ -247,6 +248,8 @@ export async function rewriteVersion(
   // not.
   const keepsCommands =
     copy.isJournal || (copy.untouched && !isIncoming && allRecipientsInternal && !sendsKeys);
+  if (!keepsCommands)
+    rewritten = withEdits(rewritten, deleteFields(rewritten.entity.header, ENCRYPT_HEADER.toLowerCase()));
   const isLeaving = !isIncoming && !allRecipientsInternal && !copy.isJournal;
   // Keep the upstream gateway's status, unless this gateway has decrypted more.
   const keepsStatus = hasStatus && !version.isUnwrapped;

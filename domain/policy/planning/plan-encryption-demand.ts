@@ -1,0 +1,53 @@
+/**
+ * Keeps the promise of the Encrypt button and of a lock in the preview (domain/mail/encrypt-header.ts): no external recipient
+ * gets the message unencrypted. Where the rules would send it so, they are evaluated again with the command `secure`, and if
+ * that does not help, the message bounces. Pure.
+ */
+
+import { addressKey } from '#domain/formats/address/address.ts';
+import type { MailFacts, RecipientFacts } from '../facts.ts';
+import { reason } from '../reasons.ts';
+import type { CompiledRuleSet } from '../rules/compile.ts';
+import { bounceOrQuarantine, type RecipientPlan } from './plan.ts';
+import { leavesUnencrypted, withSecureCommand } from './plan-commands.ts';
+import { planWithConversation } from './plan-conversation.ts';
+
+/** Takes the same parameters as `planRecipient`. */
+export function planWithEncryptionDemand(
+  ruleSet: CompiledRuleSet,
+  mail: MailFacts,
+  recipient: RecipientFacts,
+  overriddenRules: readonly string[],
+  factsByAddress?: ReadonlyMap<string, RecipientFacts>,
+): RecipientPlan {
+  const planWith = (facts: MailFacts): RecipientPlan =>
+    planWithConversation(ruleSet, facts, recipient, overriddenRules, factsByAddress);
+  const plan = planWith(mail);
+  const { encryptionDemand: demand } = mail;
+  if (!demand || demand.exceptions.has(addressKey(recipient.address))) return plan;
+  const breaksPromise = (candidate: RecipientPlan): boolean =>
+    leavesUnencrypted(candidate, mail, recipient) && !candidate.copies.some(({ isJournal }) => isJournal);
+  if (!breaksPromise(plan))
+    return demand.isCommand ? { ...plan, reasons: [...plan.reasons, reason('step.demand.button')] } : plan;
+  const secured = planWith(withSecureCommand(mail));
+  if (!breaksPromise(secured))
+    return {
+      ...secured,
+      addsSecureCommand: true,
+      reasons: [...secured.reasons, reason('step.demand.previewed', { rule: plan.rule ?? '' })],
+    };
+  return {
+    recipient: recipient.address,
+    rule: secured.rule,
+    copies: [],
+    end: bounceOrQuarantine(mail, 'encryption-unavailable', ''),
+    addsSecureCommand: true,
+    reasons: [...secured.reasons.filter(explainsBounce), reason('step.demand.neverUnencrypted')],
+  };
+}
+
+const EXPLAINING_STEPS = /^step\.(?:direction\.|rule$|keyLookup$|methodUnavailable$)/;
+
+/** The other steps describe a delivery that does not take place. */
+const explainsBounce = (step: RecipientPlan['reasons'][number]): boolean =>
+  typeof step !== 'string' && EXPLAINING_STEPS.test(step.code);

@@ -1,0 +1,156 @@
+/** The header field of the Encrypt button and of the preview, from the spool to the outgoing copies. */
+
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { formatPreviewedValue } from '#domain/mail/encrypt-header.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
+import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
+
+const bob = 'bob@partner.example'; // Has a certificate.
+const carol = 'carol@partner.example';
+const colleague = 'dave@example.org';
+const SECRET = 'the price is 4711';
+
+const rule = (name: string, when: object, action: object) => ({
+  name,
+  when,
+  passes: [{ actions: [action] }],
+});
+const ENCRYPT = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
+const ON_REQUEST = rule('On request', { all: [{ direction: 'outgoing' }, { command: 'secure' }] }, ENCRYPT);
+const REST = rule('Rest', { always: true }, { do: 'nothing' });
+const COMMANDS = { secure: ['secure', '[secure]'], mistyped: '~secure' };
+
+let stage: SendingStage;
+const partner = opensslPartner(bob);
+
+const message = (values: string | string[], subject = 'Offer', fields = ''): string =>
+  `From: ${alice}\nSubject: ${subject}\n${fields}${[values]
+    .flat()
+    .map((value) => `x-sealgate-encrypt: ${value}\n`)
+    .join('')}\n${SECRET}\n`;
+
+/** What becomes of the message for each recipient. */
+async function outcomes(...input: Parameters<SendingStage['send']>): Promise<string[]> {
+  const { mails, mail } = await stage.send(...input);
+  return input[1].map((address) => {
+    const text = mails.find(({ to }) => to === address)?.octets.toString();
+    if (text === undefined)
+      return mail.bounced.find(({ recipient }) => recipient.address === address)!.failure;
+    return text.includes(SECRET) ? 'plain' : 'encrypted';
+  });
+}
+
+before(async () => {
+  stage = await sendingStage();
+  await stage.importCertificate(partner.certificate);
+});
+after(async () => {
+  partner.remove();
+  await stage.stop();
+});
+
+describe('the Encrypt button', () => {
+  it('acts as the command secure, and is removed outside and inside the encryption', async () => {
+    await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, REST] });
+    const { mails, mail } = await stage.send(message('yes'), [bob]);
+    assert.equal(mail.plans[0]?.rule, 'On request');
+    const { octets } = mails[0]!;
+    const decrypted = partner.run(['cms', '-decrypt', '-inkey', 'key.pem'], octets).toString();
+    assert.ok(decrypted.includes(SECRET));
+    assert.doesNotMatch(`${octets}${decrypted}`, /sealgate-encrypt/i);
+  });
+
+  it('counts with any value but no, which cannot cancel another field', async () => {
+    await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, REST] });
+    for (const values of ['Yes', 'true', '', 'previewed; unknown', ['no', 'yes'], ['yes', 'no']])
+      assert.deepEqual(await outcomes(message(values), [bob]), ['encrypted'], String(values));
+    const { mails } = await stage.send(message('No'), [bob]);
+    assert.ok(mails[0]!.octets.includes(SECRET));
+    assert.doesNotMatch(mails[0]!.octets.toString(), /sealgate-encrypt/i);
+  });
+
+  it('bounces what the rules would send unencrypted, but only to external recipients', async () => {
+    const lenient = rule('Lenient', { command: 'secure' }, { ...ENCRYPT, otherwise: 'clear' });
+    await stage.publish({ commands: COMMANDS, rules: [lenient, REST] });
+    assert.deepEqual(await outcomes(message('yes'), [bob, carol, colleague]), [
+      'encrypted',
+      'encryption-unavailable',
+      'plain',
+    ]);
+    await stage.publish({ rules: [REST] });
+    assert.deepEqual(await outcomes(message('yes'), [bob]), ['encryption-unavailable']);
+  });
+
+  it('cannot remove protection, even where commands may', async () => {
+    const optOut = rule('Opt out', { command: 'secure' }, { do: 'nothing' });
+    const rules = [optOut, rule('Always', { always: true }, ENCRYPT)];
+    await stage.publish({ commands: COMMANDS, commandsMayUnprotect: true, rules });
+    assert.deepEqual(await outcomes(message('yes'), [bob]), ['encryption-unavailable']);
+  });
+
+  it('makes up for a mistyped command', async () => {
+    const typo = rule('Typo', { command: 'mistyped' }, { do: 'backToSender' });
+    await stage.publish({ commands: COMMANDS, rules: [typo, ON_REQUEST, REST] });
+    assert.deepEqual(await outcomes(message('yes', '{secrue} Offer'), [bob]), ['encrypted']);
+  });
+
+  it('lets the archive have its copy', async () => {
+    const archive = 'journal@archive.example';
+    const journal = {
+      name: 'Journal',
+      when: { recipient: archive },
+      passes: [{ deliverTo: archive, actions: [{ do: 'nothing' }] }],
+    };
+    await stage.publish({ commands: COMMANDS, rules: [journal, ON_REQUEST, REST] });
+    assert.deepEqual(await outcomes(message('yes'), [bob, archive]), ['encrypted', 'plain']);
+  });
+
+  it('is ignored and removed in mail from outside', async () => {
+    const held = rule('Held', { command: 'secure' }, { do: 'hold' });
+    await stage.publish({ commands: COMMANDS, rules: [held, REST] });
+    const { mails } = await stage.send(message('yes').replace(alice, bob), [alice], bob, 'outside');
+    assert.ok(mails[0]!.octets.includes(SECRET));
+    assert.doesNotMatch(mails[0]!.octets.toString(), /sealgate-encrypt/i);
+  });
+
+  it('still applies if a colleague redirects the message', async () => {
+    await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, REST] });
+    const { mails } = await stage.send(message('yes'), [colleague]);
+    assert.deepEqual(await outcomes(mails[0]!.octets.toString(), [bob]), ['encrypted']);
+  });
+});
+
+describe('the field of the preview', () => {
+  it('leaves the decision to the rules while they encrypt', async () => {
+    const withKey = rule('With key', { direction: 'outgoing' }, { ...ENCRYPT, otherwise: 'clear' });
+    await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, withKey] });
+    const previewed = message(formatPreviewedValue(['Carol@partner.example']));
+    assert.deepEqual(await outcomes(previewed, [bob, carol]), ['encrypted', 'plain']);
+    assert.equal((await stage.send(previewed, [bob])).mail.plans[0]?.rule, 'With key');
+  });
+
+  it('applies the command secure if they no longer do, except to the listed recipients', async () => {
+    await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, REST] });
+    const previewed = message(formatPreviewedValue([carol]));
+    assert.deepEqual(await outcomes(previewed, [bob, carol, 'added@partner.example']), [
+      'encrypted',
+      'plain',
+      'recipient-key-missing',
+    ]);
+  });
+
+  it('can be folded, and exempts only those whom every field lists', async () => {
+    await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, REST] });
+    const folded = `previewed;\n except=${carol},\n ${bob}`;
+    assert.deepEqual(await outcomes(message(folded), [bob, carol]), ['plain', 'plain']);
+    const both = message([folded, formatPreviewedValue([carol])]);
+    assert.deepEqual(await outcomes(both, [bob, carol]), ['encrypted', 'plain']);
+  });
+
+  it('fits into one line, and lists no address that could be read as another', () => {
+    const many = Array.from({ length: 100 }, (_, i) => `recipient-${i}@partner.example`);
+    assert.ok(`X-Sealgate-Encrypt: ${formatPreviewedValue(many)}`.length <= 998);
+    assert.equal(formatPreviewedValue([`"a, ${bob}, b"@x.example`, 'é@x.example']), 'previewed');
+  });
+});
