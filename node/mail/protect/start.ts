@@ -103,6 +103,7 @@ import { servePolicyLease } from './receive-config/policy-lease.ts';
 import { receiveConfigJob } from './receive-config/publish-config.ts';
 import { createChallengeHandler } from './requests/acme-challenges.ts';
 import { createCertificateWaits } from './requests/await-certificate.ts';
+import { awaitLogHead } from './requests/await-log-head.ts';
 import { retryUntilOffline } from './requests/await-offline.ts';
 import { pruneConversationsJob } from './requests/conversations.ts';
 import { createPastStateLoader } from './requests/past-state.ts';
@@ -337,6 +338,7 @@ function buildRequestHandler(deps: Deps, shutdown: ShutdownStack): CallMain {
   const linkPorts = { ...deps, write: createSystemMailWriter(deps) };
   const handleRequest = createRequestHandler({
     ...deps,
+    awaitLogHead: (logHead) => awaitLogHead(deps, logHead),
     provision: createKeyProvisioner(deps),
     handleAnnouncement: (announcement) => {
       const { capabilities, untrustedSigner } = announcement;

@@ -1,6 +1,7 @@
 /** Serves the workers' requests on the main thread. All facts for a message come from the same log position. */
 
 import { addressKey } from '#domain/formats/address/address.ts';
+import type { LogHead } from '#domain/formats/smtp/envelope.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type Author, findExternalSender, type LocalUsers, resolveAuthor } from '#domain/mail/author.ts';
@@ -84,6 +85,8 @@ export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'm
   readonly provision: ProvisionKeys;
   readonly handleAnnouncement: AnnouncementHandler;
   readonly importOpenPgpKey: ImportOpenPgpKey;
+  /** Absent in a dry run. */
+  readonly awaitLogHead?: (logHead: LogHead) => Promise<void>;
   /** Absent in a dry run, which records nothing. */
   readonly activateCertificates?: (recipients: readonly string[]) => Promise<void>;
   readonly trustOnFirstUse?: (offer: FirstUseOffer) => Promise<FirstUseOutcome>;
@@ -124,6 +127,7 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
     challengeResponse: async (message) => ({ response: await ports.challenges.respond(message) }),
     facts: async (params) => {
       const waitReason = await awaitOriginals(ports, params);
+      if (params.logHead) await ports.awaitLogHead?.(params.logHead);
       await ports.activateCertificates?.(params.recipients);
       const facts = await gatherFacts(ports, params);
       const { referenced = [], own = [] } = params.thread ?? {};

@@ -23,7 +23,7 @@ export async function classifyWithKeys(
   const lookUpUsers = (addresses: readonly string[]): Promise<null> => callMain('lookUpUsers', { addresses });
   const documents: DocumentPort = (request) => callMain('readDocuments', request);
   const requestFactsInOrder: typeof requestFacts = (request) =>
-    requestFacts({ ...request, spoolId: parsed.header.spoolId });
+    requestFacts({ ...request, spoolId: parsed.header.spoolId, logHead: parsed.header.logHead });
   const initial = await classify(parsed, requestFactsInOrder, lookUpUsers, documents);
   const getRuleSet = (recipient: string): CompiledRuleSet => initial.getPolicy(recipient).ruleSet;
   // Defer before decrypting or searching for keys: many messages may be waiting while a directory is down.

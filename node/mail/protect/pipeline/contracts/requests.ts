@@ -165,6 +165,8 @@ export interface FactsRequest {
   readonly recipients: readonly string[];
   /** Set if the message is about to be decided, and so may have to wait for the one that it replies to. */
   readonly spoolId?: string;
+  /** The event log when the message was accepted. The facts are at least that recent. */
+  readonly logHead?: LogHead | undefined;
   readonly thread?: {
     /** The thread keys of the messages that it refers to. */
     readonly referenced: readonly string[];
