@@ -1,0 +1,444 @@
+/**
+ * The part of the mail add-in that every client shares: the Encrypt button, sign-in, the preview and the check before sending.
+ *
+ * Classic Outlook runs this file without a DOM or modules. Before version 2403 it accepts only ES2016, and no conditional
+ * operator: so no `async`, `?:`, `?.`, `??`, object spread, or trailing comma in a call.
+ *
+ * @typedef {object} Adapter What a client provides for one draft. Every method returns a promise, and rejects on failure.
+ * @property {() => Promise<Draft>} readDraft
+ * @property {() => Promise<string | null>} readHeader The value of `SealgateAddIn.HEADER`, or null.
+ * @property {(value: string | null) => Promise<unknown>} writeHeader Null removes the header.
+ * @property {Store} profile Outlives the draft. Holds tokens, and what the gateway said about each domain.
+ * @property {Store} draftState Belongs to this draft, and is shared by all scripts that work on it.
+ *
+ * @typedef {object} Store Holds JSON values. A missing value is null or undefined; setting null removes a value.
+ * @property {(key: string) => Promise<any>} get
+ * @property {(key: string, value: any) => Promise<unknown>} set
+ *
+ * @typedef {object} Draft Addresses are bare, without display names.
+ * @property {string} from
+ * @property {string[]} to
+ * @property {string[]} cc
+ * @property {string[]} bcc
+ * @property {string} subject
+ * @property {string[]} [unresolved] Names of recipients without an address, such as a list that the client cannot expand.
+ * @property {string[]} [newsgroups] These do not pass through the gateway.
+ * @property {boolean} [isEndToEnd] The client encrypts the message itself.
+ *
+ * @typedef {object} View What to show. It is plain JSON.
+ * @property {Phase} phase Every phase but `ready` has a text, `phase.<phase>`.
+ * @property {string} from
+ * @property {boolean} hasButton The gateway honours the button for this sender.
+ * @property {boolean} encrypt The button is on. Show it as a lock only with `hasButton`.
+ * @property {boolean} isSignedIn
+ * @property {boolean} hasEarlierLocks The header still holds the gateway to an earlier preview.
+ * @property {{ address: string, result: string, isLocked: boolean }[]} recipients Empty unless the phase is `ready`.
+ *
+ * @typedef {'ready' | 'checking' | 'no-recipients' | 'signed-out' | 'preview-off' | 'other-account' | 'end-to-end'
+ *   | 'unreachable' | 'rate-limited' | 'too-many-recipients' | 'not-your-address' | 'invalid' | 'header-failed'} Phase
+ *
+ * @typedef {{ kind: 'bounce' | 'lock-lost' | 'other-account' | 'newsgroups', addresses: string[] }} Warning
+ * @typedef {(key: string, values?: Record<string, string | number>) => string} Translate
+ *
+ * @typedef {object} Session
+ * @property {() => Promise<View>} peek Uses no network.
+ * @property {(options?: { force?: boolean }) => Promise<View>} refresh Calls the gateway if the draft has changed.
+ * @property {(isOn: boolean) => Promise<View>} setEncrypt Uses no network. Call `refresh` afterwards.
+ * @property {() => Promise<Warning[]>} checkSend Never rejects, and takes about three seconds at most. Ask the user if not empty.
+ * @property {() => Promise<string | null>} requestCode Resolves with null, or an error that has a text, `error.<code>`.
+ * @property {(code: string) => Promise<string | null>} submitCode Likewise.
+ * @property {() => Promise<unknown>} signOut
+ */
+// biome-ignore lint/correctness/noUnusedVariables: the global that this script defines
+var SealgateAddIn = (() => {
+  const BASE = '{{base}}';
+  const HEADER = 'X-Sealgate-Encrypt';
+  const REQUEST_TIMEOUT_MS = 5000;
+  /** Outlook interrupts the user if a send handler takes five seconds. */
+  const SEND_TIMEOUT_MS = 2500;
+  const LOCAL_TIMEOUT_MS = 1000;
+  const STATUS_LIFETIME_MS = 10 * 60 * 1000;
+  const DEFAULT_RETRY_SECONDS = 10;
+  const LISTED_ADDRESSES = 5;
+  const LOCKED_RESULTS = ['smime', 'openpgp', 'tls', 'pdf', 'webmail', 'encrypted'];
+  const OTHER_RESULTS = ['unencrypted', 'bounce', 'undecided', 'internal'];
+  const PREVIEW_ERRORS = ['signed-out', 'rate-limited', 'too-many-recipients', 'not-your-address', 'invalid'];
+  const SIGN_IN_ERRORS = ['wrong-code', 'rate-limited', 'disabled', 'invalid'];
+  const PREVIEWED = /^previewed(?:\s*;\s*except=([\s\S]*))?$/i;
+
+  const lowerCase = (text) => text.toLowerCase();
+  const unique = (items) => Array.from(new Set(items));
+  const allRecipients = (draft) => unique(draft.to.concat(draft.cc, draft.bcc).map(lowerCase));
+  const visibleRecipients = (draft) => draft.to.concat(draft.cc).map(lowerCase);
+  const senderDomain = (draft) => lowerCase(draft.from.slice(draft.from.lastIndexOf('@') + 1));
+  const tokenKey = (draft) => `token:${lowerCase(draft.from)}`;
+  const statusKey = (draft) => `status:${senderDomain(draft)}`;
+  const isPreviewed = (header) => header !== null && PREVIEWED.test(header);
+  const isButton = (header) => header !== null && lowerCase(header) !== 'no' && !isPreviewed(header);
+
+  function exceptions(header) {
+    const list = PREVIEWED.exec(header)[1] || '';
+    return list.split(/[\s,]+/).filter(Boolean);
+  }
+
+  /** Colleagues can read the header, so it must not name a recipient who was removed or moved to Bcc. */
+  function withoutHiddenRecipients(header, draft) {
+    if (!isPreviewed(header)) return header;
+    const visible = visibleRecipients(draft);
+    const listed = exceptions(header);
+    const kept = listed.filter((address) => visible.includes(lowerCase(address)));
+    if (kept.length === listed.length) return header;
+    if (kept.length === 0) return 'previewed';
+    return `previewed; except=${kept.join(', ')}`;
+  }
+
+  /** Resolves with `fallback` if the promise rejects or is late. */
+  function settleWithin(promise, timeoutMs, fallback) {
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => resolve(fallback), timeoutMs);
+      const settle = (value) => {
+        clearTimeout(timer);
+        resolve(value);
+      };
+      promise.then(settle, () => settle(fallback));
+    });
+  }
+
+  /** Resolves with `{ body }` or `{ error, retrySeconds }`, and never rejects. */
+  function post(path, request, token) {
+    const headers = { 'Content-Type': 'application/json' };
+    if (token) headers.Authorization = `Bearer ${token}`;
+    const options = { method: 'POST', headers, body: JSON.stringify(request), credentials: 'omit' };
+    if (typeof AbortSignal !== 'undefined' && AbortSignal.timeout) {
+      options.signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
+    }
+    const result = fetch(`${BASE}api/${path}`, options).then((response) =>
+      response.json().then((body) => {
+        if (response.ok) return { body: body || {} };
+        const retrySeconds = Number(response.headers.get('Retry-After')) || DEFAULT_RETRY_SECONDS;
+        return { error: body.error || 'unreachable', retrySeconds };
+      })
+    );
+    return settleWithin(result, REQUEST_TIMEOUT_MS, { error: 'unreachable' });
+  }
+
+  function previewRequest(draft, header) {
+    const { from, to, cc, bcc, subject } = draft;
+    return { from, to, cc, bcc, subject, encrypt: isButton(header) };
+  }
+
+  /** The state of a draft that this add-in has not seen yet. A reopened draft brings its header, and so its locks. */
+  function initialState(draft, header) {
+    const state = { request: null, header: null, results: [], locked: [], previewHeader: null };
+    if (!isPreviewed(header)) return state;
+    const unlocked = exceptions(header).map(lowerCase);
+    state.locked = allRecipients(draft).filter((address) => !unlocked.includes(address));
+    state.previewHeader = header;
+    return state;
+  }
+
+  /** Whether the stored results are those of the draft as it is now, header included. */
+  function isCurrent({ draft, header, state }) {
+    return state.request === JSON.stringify(previewRequest(draft, header)) && state.header === header;
+  }
+
+  /** The reason why the gateway need not be asked for a preview, or null. */
+  function localPhase({ draft, status, token }) {
+    if (!status) return 'checking';
+    if (!status.button) return 'other-account';
+    if (draft.isEndToEnd) return 'end-to-end';
+    if (!status.preview) return 'preview-off';
+    if (!token) return 'signed-out';
+    if (allRecipients(draft).length === 0) return 'no-recipients';
+    return null;
+  }
+
+  /** @returns {View} */
+  function toView(snapshot, failure) {
+    const { draft, header, state, status, token } = snapshot;
+    const hasButton = Boolean(status && status.button);
+    let phase = failure || localPhase(snapshot) || 'checking';
+    if (!failure && !localPhase(snapshot) && isCurrent(snapshot)) phase = 'ready';
+    let recipients = [];
+    if (phase === 'ready') {
+      recipients = state.results.concat(
+        (draft.unresolved || []).map((address) => ({ address, result: 'undecided' })),
+        (draft.newsgroups || []).map((address) => ({ address, result: 'unencrypted' }))
+      );
+    }
+    return {
+      phase,
+      from: draft.from,
+      hasButton,
+      encrypt: isButton(header),
+      isSignedIn: Boolean(token),
+      hasEarlierLocks: hasButton && isPreviewed(header) && !['ready', 'no-recipients'].includes(phase),
+      recipients: recipients.map(({ address, result }) => ({
+        address,
+        result,
+        isLocked: LOCKED_RESULTS.includes(result),
+      })),
+    };
+  }
+
+  /** @returns {Warning[]} */
+  function toWarnings(snapshot) {
+    const { draft, header, state, status } = snapshot;
+    const recipients = allRecipients(draft);
+    const locked = state.locked.filter((address) => recipients.includes(address));
+    if (draft.isEndToEnd) return [];
+    if (!status || !status.button) {
+      if (!isButton(header) && locked.length === 0) return [];
+      return [{ kind: 'other-account', addresses: [draft.from] }];
+    }
+    const withResult = (...results) =>
+      state.results.filter(({ result }) => results.includes(result)).map(({ address }) => lowerCase(address));
+    const warnings = [];
+    if (isCurrent(snapshot)) warnings.push({ kind: 'bounce', addresses: withResult('bounce') });
+    if (isButton(header)) {
+      warnings.push({ kind: 'newsgroups', addresses: draft.newsgroups || [] });
+    } else {
+      const safe = withResult('internal', 'bounce');
+      let unlocked = recipients.filter((address) => !safe.includes(address));
+      if (isPreviewed(header)) {
+        unlocked = exceptions(header).map(lowerCase).concat(withResult('unencrypted', 'undecided'));
+      }
+      warnings.push({ kind: 'lock-lost', addresses: locked.filter((address) => unlocked.includes(address)) });
+    }
+    return warnings.filter(({ addresses }) => addresses.length > 0);
+  }
+
+  /** An unknown result, and a lock that no header would guarantee, count as undecided. */
+  function toResult({ address, result }, header) {
+    const isGuaranteed = isButton(header) || isPreviewed(header);
+    const isKnown = OTHER_RESULTS.includes(result) || (isGuaranteed && LOCKED_RESULTS.includes(result));
+    if (isKnown) return { address: String(address), result };
+    return { address: String(address), result: 'undecided' };
+  }
+
+  /**
+   * @param {Adapter} adapter
+   * @returns {Session}
+   */
+  function createSession(adapter) {
+    let lastStep = Promise.resolve();
+    /** A response counts only if no later refresh has begun. */
+    let generation = 0;
+    let latestRefresh = null;
+    let retryAt = 0;
+
+    function readSnapshot() {
+      return Promise.all([adapter.readDraft(), adapter.readHeader(), adapter.draftState.get('state')]).then(
+        ([draft, value, stored]) => {
+          const header = (value || '').trim() || null;
+          const state = stored || initialState(draft, header);
+          const profile = [statusKey(draft), tokenKey(draft)].map((key) => adapter.profile.get(key));
+          return Promise.all(profile).then(([status, token]) => ({ draft, header, state, status, token }));
+        }
+      );
+    }
+
+    /** Runs steps one at a time, each on a fresh snapshot. No step waits for the network. */
+    function withSnapshot(step) {
+      const result = lastStep.then(readSnapshot).then(step);
+      lastStep = result.catch(() => {});
+      return result;
+    }
+
+    /** Sets the header and reads it back, and only then stores the state from which locks are shown. */
+    function commit(snapshot, header, changes) {
+      const state = Object.assign({}, snapshot.state, changes);
+      let written = Promise.resolve();
+      if (header !== snapshot.header) {
+        written = adapter
+          .writeHeader(header)
+          .then(() => adapter.readHeader())
+          .then((value) => {
+            if ((value || null) !== header) throw new Error('The header was not set');
+          });
+      }
+      return written
+        .then(() => adapter.draftState.set('state', state))
+        .then(() => Object.assign({}, snapshot, { header, state }));
+    }
+
+    /** The header of the last preview stays until the next one, but does not leave through another account. */
+    function carryOverHeader(snapshot) {
+      const { draft, header, state, status } = snapshot;
+      if (isButton(header) || !status) return snapshot;
+      let wanted = null;
+      if (status.button) wanted = withoutHiddenRecipients(header || state.previewHeader, draft);
+      if (wanted === header) return snapshot;
+      return commit(snapshot, wanted, {});
+    }
+
+    /** A domain that is known stays known while the gateway is unreachable. */
+    function updateStatus({ draft, status }, force) {
+      if (status && !force && Date.now() - status.checkedAt < STATUS_LIFETIME_MS) return null;
+      return post('status', { domain: senderDomain(draft) }).then(({ body }) => {
+        if (!body || typeof body.button !== 'boolean') return null;
+        const fresh = { button: body.button, preview: body.preview === true, checkedAt: Date.now() };
+        return adapter.profile.set(statusKey(draft), fresh);
+      });
+    }
+
+    function applyPreview(snapshot, body) {
+      let header = snapshot.header;
+      let previewHeader = snapshot.state.previewHeader;
+      if (!isButton(header)) {
+        header = body.header;
+        previewHeader = null;
+        if (isPreviewed(header)) previewHeader = header;
+      }
+      const results = body.recipients.map((recipient) => toResult(recipient, header));
+      const locked = results
+        .filter(({ result }) => LOCKED_RESULTS.includes(result))
+        .map(({ address }) => lowerCase(address));
+      const changes = { request: JSON.stringify(previewRequest(snapshot.draft, header)), header, results };
+      changes.previewHeader = previewHeader;
+      changes.locked = unique(snapshot.state.locked.concat(locked));
+      return commit(snapshot, header, changes).then(toView, () => toView(snapshot, 'header-failed'));
+    }
+
+    function handlePreview(snapshot, { body, error, retrySeconds }) {
+      if (
+        body &&
+        Array.isArray(body.recipients) &&
+        (body.header === null || typeof body.header === 'string')
+      ) {
+        return applyPreview(snapshot, body);
+      }
+      if (error === 'rate-limited') retryAt = Date.now() + retrySeconds * 1000;
+      if (error === 'signed-out') {
+        const signedOut = Object.assign({}, snapshot, { token: null });
+        return adapter.profile.set(tokenKey(snapshot.draft), null).then(() => toView(signedOut));
+      }
+      if (error === 'disabled') return toView(snapshot, 'preview-off');
+      if (PREVIEW_ERRORS.includes(error)) return toView(snapshot, error);
+      return toView(snapshot, 'unreachable');
+    }
+
+    /** Resolves with null if the response is stale. */
+    function preview(snapshot, force, isLatest) {
+      if (!snapshot.status) return toView(snapshot, 'unreachable');
+      if (localPhase(snapshot) || (isCurrent(snapshot) && !force)) return toView(snapshot);
+      if (Date.now() < retryAt) return toView(snapshot, 'rate-limited');
+      const request = previewRequest(snapshot.draft, snapshot.header);
+      return post('preview', request, snapshot.token).then((response) =>
+        withSnapshot((now) => {
+          const isSame = JSON.stringify(previewRequest(now.draft, now.header)) === JSON.stringify(request);
+          if (!isLatest() || !isSame || now.token !== snapshot.token) return null;
+          return handlePreview(now, response);
+        })
+      );
+    }
+
+    function startRefresh(forceStatus, forcePreview) {
+      generation += 1;
+      const own = generation;
+      const isLatest = () => own === generation;
+      latestRefresh = withSnapshot((snapshot) => snapshot)
+        .then((snapshot) => updateStatus(snapshot, forceStatus))
+        .then(() => withSnapshot(carryOverHeader))
+        .then((snapshot) => isLatest() && preview(snapshot, forcePreview, isLatest))
+        .then((view) => {
+          if (!isLatest()) return latestRefresh;
+          return view || startRefresh(false, false);
+        });
+      return latestRefresh;
+    }
+
+    const peek = () => withSnapshot((snapshot) => toView(snapshot));
+
+    function refresh(options) {
+      const force = Boolean(options && options.force);
+      return startRefresh(force, force);
+    }
+
+    function setEncrypt(isOn) {
+      return withSnapshot((snapshot) => {
+        const { draft, header, state, status } = snapshot;
+        if (isOn === isButton(header) || (isOn && !(status && status.button))) return toView(snapshot);
+        // Turning the button off gives up the locks that it brought, but not those of the preview before it.
+        let next = 'yes';
+        let changes = { lockedBeforeButton: state.locked };
+        if (!isOn) {
+          next = withoutHiddenRecipients(state.previewHeader, draft);
+          changes = { locked: state.lockedBeforeButton || [] };
+        }
+        return commit(snapshot, next, changes).then(toView, () => toView(snapshot, 'header-failed'));
+      });
+    }
+
+    function checkSend() {
+      const refreshed = withSnapshot((snapshot) => snapshot).then(({ header, state, token }) => {
+        if (token || header || state.locked.length > 0) return startRefresh(false, true);
+        return null;
+      });
+      return settleWithin(refreshed, SEND_TIMEOUT_MS, null).then(() => {
+        // A late response must not change the header of a message that is on its way.
+        generation += 1;
+        latestRefresh = withSnapshot(carryOverHeader).then(toView);
+        latestRefresh.catch(() => {});
+        return settleWithin(withSnapshot(toWarnings), LOCAL_TIMEOUT_MS, []);
+      });
+    }
+
+    function signInError(error) {
+      if (SIGN_IN_ERRORS.includes(error)) return error;
+      return 'unreachable';
+    }
+
+    function requestCode() {
+      return adapter
+        .readDraft()
+        .then((draft) => post('code', { address: draft.from }))
+        .then(({ body, error }) => {
+          if (body) return null;
+          return signInError(error);
+        });
+    }
+
+    function submitCode(code) {
+      return adapter.readDraft().then((draft) =>
+        post('token', { address: draft.from, code: code.replace(/\s/g, '') }).then(({ body, error }) => {
+          if (!body || typeof body.token !== 'string') return signInError(error);
+          return adapter.profile.set(tokenKey(draft), body.token).then(() => null);
+        })
+      );
+    }
+
+    const signOut = () => withSnapshot(({ draft }) => adapter.profile.set(tokenKey(draft), null));
+
+    return { peek, refresh, setEncrypt, checkSend, requestCode, submitCode, signOut };
+  }
+
+  /**
+   * @param {Record<string, any>} texts The content of `core/texts.json`.
+   * @param {string} locale Such as `de-CH`.
+   * @returns {Translate & { language: string }}
+   */
+  function translator(texts, locale) {
+    let language = lowerCase(locale || '').split(/[-_]/)[0];
+    if (!texts[language]) language = 'en';
+    const translate = (key, values) =>
+      key
+        .split('.')
+        .reduce((group, name) => group[name], texts[language])
+        .replace(/\{\{(\w+)\}\}/g, (_placeholder, name) => String(values[name]));
+    return Object.assign(translate, { language });
+  }
+
+  /**
+   * @param {Warning} warning
+   * @param {Translate} translate
+   */
+  function describeWarning({ kind, addresses }, translate) {
+    let list = addresses.slice(0, LISTED_ADDRESSES).join(', ');
+    const count = addresses.length - LISTED_ADDRESSES;
+    if (count > 0) list = translate('warning.more', { list, count });
+    return translate(`warning.${kind}`, { list });
+  }
+
+  return { HEADER, createSession, translator, describeWarning };
+})();
