@@ -20,9 +20,10 @@ const digestSchema = z.strictObject({
 const messageSchema = z.strictObject({
   /** The envelope sender; empty for the null sender. */
   sender: z.string(),
-  /** The From and Subject fields, decoded. Empty if absent. */
+  /** The From field, decoded. Empty if absent. */
   from: z.string(),
-  subject: z.string(),
+  /** Decoded, and without subject commands. Empty if absent; null if the rules hide it. */
+  subject: z.string().nullable(),
   messageId: z.string().nullable(),
   /** When the gateway accepted the message from the sender's server. */
   acceptedAt: instant,
@@ -34,15 +35,21 @@ const messageSchema = z.strictObject({
   texts: z.array(z.strictObject({ type: z.string(), ...digestSchema.shape })),
   /** Without their transfer encoding, as a mail client saves them. The name is empty if there is none. */
   attachments: z.array(z.strictObject({ name: z.string(), ...digestSchema.shape })),
+  /** The number of texts and attachments that are not listed for lack of space. `received` still covers them. */
+  unlistedParts: z.int().nonnegative(),
 });
 
 const protectionSchema = z.strictObject({
-  /** With `tls`, the rules required verified TLS. With `tls` and `none`, the message itself was not encrypted. */
+  /** With `tls`, the rules required verified TLS. With `tls` and `none`, the gateway did not encrypt the message itself. */
   method: z.enum(['smime', 'openpgp', 'pdf', 'webmail', 'tls', 'none']),
   /** The recipient's keys that it was encrypted to, in hex: a certificate's SHA-256, or an OpenPGP fingerprint. */
   keyFingerprints: z.array(z.string()),
   /** How the gateway signed the message, or null if it did not. */
   signature: z.enum(['smime', 'openpgp']).nullable(),
+  /** The message was already encrypted when it arrived, so the digests are those of its ciphertext. */
+  isEncryptedBySender: z.boolean(),
+  /** The email had a link to webmail in place of the attachments. */
+  hasLinkedFiles: z.boolean(),
 });
 
 const serverDeliverySchema = z.strictObject({
@@ -68,7 +75,8 @@ const serverDeliverySchema = z.strictObject({
 
 const webmailDeliverySchema = z.strictObject({
   kind: z.literal('webmail'),
-  storedAt: instant,
+  /** Null in the statement about the opening, which may come from another gateway. */
+  storedAt: instant.nullable(),
   /** Null if no opening had been reported when the statement was issued. */
   firstOpenedAt: instant.nullable(),
 });
