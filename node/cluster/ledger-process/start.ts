@@ -87,9 +87,15 @@ export const start: StartProcess = async (context) => {
     const canWorkOffline = mode !== 'single' && settings.cluster.offlineLimitMs !== 'off';
     const jobs = startJobs(log, canWorkOffline ? [majorityJob] : []);
     const headPublisher = await publishHead(layout.publishedHead, events, log);
+    // A message that is accepted after a change was confirmed must record a head that includes the change.
+    const append: typeof opened.append = async (batch, expect) => {
+      const result = await opened.append(batch, expect);
+      await headPublisher.refresh();
+      return result;
+    };
     const server = await startIpcServer<ClusterCalls, LedgerStreams>(
       layout.ledgerSocket,
-      createLedgerService(opened, journal, identity, onError),
+      createLedgerService({ ...opened, append }, journal, identity, onError),
     );
     const statusTimer = watchStatus(events, log);
     const scrubber = scheduleScrubs(events, log);

@@ -15,13 +15,21 @@ const CONTENT_PATTERN = /^([1-9]\d*) ([0-9a-f]{16})\n$/;
 
 export const shortHash = (hash: Uint8Array): string => Buffer.from(hash).toString('hex', 0, HASH_BYTES);
 
+interface HeadPublisher extends Pick<Subscription, 'stop'> {
+  /** Publishes the head now. Otherwise that happens a moment after each change. Never rejects. */
+  refresh(): Promise<void>;
+}
+
 /** Keeps the file up to date. After a failure it is removed, because no head is better than an outdated one. */
 export async function publishHead(
   path: string,
   events: Pick<EventLog, 'head' | 'subscribe' | 'status'>,
   log: Pick<Log, 'error'>,
-): Promise<Subscription> {
+): Promise<HeadPublisher> {
+  let published = '';
+
   function withdraw(error: Error): void {
+    published = '';
     log.error({ error: error.message }, 'cannot publish the head of the event log');
     try {
       rmSync(path, { force: true });
@@ -31,9 +39,12 @@ export async function publishHead(
   }
 
   function write({ position, hash }: Head): void {
+    const content = `${position} ${shortHash(hash)}\n`;
+    if (content === published) return;
     try {
       mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
-      replaceFile(path, `${position} ${shortHash(hash)}\n`, FILE_MODE);
+      replaceFile(path, content, FILE_MODE);
+      published = content;
     } catch (error) {
       withdraw(error as Error);
     }
@@ -45,7 +56,7 @@ export async function publishHead(
     if (event.position === events.status().localHead) write(event);
   });
   subscription.done.catch(withdraw);
-  return subscription;
+  return { stop: subscription.stop, refresh: () => events.head('local').then(write, withdraw) };
 }
 
 /** Undefined if the log is empty or the file is unreadable, as it can be after a power cut. */
