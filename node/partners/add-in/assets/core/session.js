@@ -44,7 +44,7 @@
  * @property {() => Promise<View>} peek Uses no network.
  * @property {(options?: { force?: boolean }) => Promise<View>} refresh Calls the gateway if the draft has changed.
  * @property {(isOn: boolean) => Promise<View>} setEncrypt Uses no network. Call `refresh` afterwards.
- * @property {() => Promise<Warning[]>} checkSend Never rejects, and takes about three seconds at most. Ask the user if not empty.
+ * @property {() => Promise<Warning[]>} checkSend Never rejects, and takes 3.5 seconds at most. Ask the user if not empty.
  * @property {() => Promise<string | null>} requestCode Resolves with null, or an error that has a text, `error.<code>`.
  * @property {(code: string) => Promise<string | null>} submitCode Likewise.
  * @property {() => Promise<unknown>} signOut
@@ -226,6 +226,8 @@ var SealgateAddIn = (() => {
     let generation = 0;
     let latestRefresh = null;
     let retryAt = 0;
+    /** For the send check, if the client is too slow to be read again. */
+    let lastKnown = null;
 
     function readSnapshot() {
       return Promise.all([adapter.readDraft(), adapter.readHeader(), adapter.draftState.get('state')]).then(
@@ -240,7 +242,10 @@ var SealgateAddIn = (() => {
 
     /** Runs steps one at a time, each on a fresh snapshot. No step waits for the network. */
     function withSnapshot(step) {
-      const result = lastStep.then(readSnapshot).then(step);
+      const result = lastStep.then(readSnapshot).then((snapshot) => {
+        lastKnown = snapshot;
+        return step(snapshot);
+      });
       lastStep = result.catch(() => {});
       return result;
     }
@@ -248,6 +253,8 @@ var SealgateAddIn = (() => {
     /** Sets the header and reads it back, and only then stores the state from which locks are shown. */
     function commit(snapshot, header, changes) {
       const state = Object.assign({}, snapshot.state, changes);
+      const committed = Object.assign({}, snapshot, { header, state });
+      lastKnown = committed;
       let written = Promise.resolve();
       if (header !== snapshot.header) {
         written = adapter
@@ -257,15 +264,13 @@ var SealgateAddIn = (() => {
             if ((value || null) !== header) throw new Error('The header was not set');
           });
       }
-      return written
-        .then(() => adapter.draftState.set('state', state))
-        .then(() => Object.assign({}, snapshot, { header, state }));
+      return written.then(() => adapter.draftState.set('state', state)).then(() => committed);
     }
 
     /** The header of the last preview stays until the next one, but does not leave through another account. */
     function carryOverHeader(snapshot) {
       const { draft, header, state, status } = snapshot;
-      if (isButton(header) || !status) return snapshot;
+      if (isButton(header) || !status || (status.button && isCurrent(snapshot))) return snapshot;
       let wanted = null;
       if (status.button) wanted = withoutHiddenRecipients(header || state.previewHeader, draft);
       if (wanted === header) return snapshot;
@@ -380,7 +385,10 @@ var SealgateAddIn = (() => {
         generation += 1;
         latestRefresh = withSnapshot(carryOverHeader).then(toView);
         latestRefresh.catch(() => {});
-        return settleWithin(withSnapshot(toWarnings), LOCAL_TIMEOUT_MS, []);
+        return settleWithin(withSnapshot(toWarnings), LOCAL_TIMEOUT_MS, null).then((warnings) => {
+          if (warnings || !lastKnown) return warnings || [];
+          return toWarnings(lastKnown);
+        });
       });
     }
 
@@ -440,5 +448,5 @@ var SealgateAddIn = (() => {
     return translate(`warning.${kind}`, { list });
   }
 
-  return { HEADER, createSession, translator, describeWarning };
+  return { HEADER, isButton, createSession, translator, describeWarning };
 })();
