@@ -91,7 +91,7 @@ var SealgatePane = (() => {
    * @param {HTMLElement} root
    * @param {Session} session
    * @param {Translate & { language: string }} translate
-   * @returns {{ refresh: (options?: { force?: boolean }) => Promise<void> }}
+   * @returns {{ refresh: (options?: { force?: boolean }) => Promise<void>, peek: () => Promise<View> }}
    */
   function mount(root, session, translate) {
     const toggle = element('input', { type: 'checkbox', id: 'encrypt', disabled: true });
@@ -171,7 +171,7 @@ var SealgatePane = (() => {
     retry.addEventListener('click', () => refresh({ force: true }));
     signOut.addEventListener('click', () => show(session.signOut().then(() => session.peek())));
     show(session.peek()).then(() => refresh({ force: true }));
-    return { refresh };
+    return { refresh, peek: () => show(session.peek()) };
   }
 
   return { mount };

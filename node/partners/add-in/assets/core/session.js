@@ -159,12 +159,14 @@ var SealgateAddIn = (() => {
     const hasButton = Boolean(status && status.button);
     let phase = failure || localPhase(snapshot) || 'checking';
     if (!failure && !localPhase(snapshot) && isCurrent(snapshot)) phase = 'ready';
+    const withoutAddress = (draft.unresolved || [])
+      .map((address) => ({ address, result: 'undecided' }))
+      .concat((draft.newsgroups || []).map((address) => ({ address, result: 'unencrypted' })));
     let recipients = [];
-    if (phase === 'ready') {
-      recipients = state.results.concat(
-        (draft.unresolved || []).map((address) => ({ address, result: 'undecided' })),
-        (draft.newsgroups || []).map((address) => ({ address, result: 'unencrypted' }))
-      );
+    if (phase === 'ready') recipients = state.results.concat(withoutAddress);
+    if (phase === 'no-recipients' && withoutAddress.length > 0) {
+      phase = 'ready';
+      recipients = withoutAddress;
     }
     return {
       phase,

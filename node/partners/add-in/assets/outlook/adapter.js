@@ -1,0 +1,176 @@
+/**
+ * The core's Adapter (core/session.js) for the message that is open in Outlook. It never reads the body or attachments.
+ *
+ * The pane, the ribbon button and the events run in separate runtimes, which share only the message and its session data.
+ * Classic Outlook loads this file for events, so the core's syntax restrictions apply.
+ */
+// biome-ignore lint/correctness/noUnusedVariables: the global that this script defines
+var SealgateOutlookAdapter = (() => {
+  /** Outlook converts header names to lower case. */
+  const HEADER = SealgateAddIn.HEADER.toLowerCase();
+  const PHONES = ['OutlookAndroid', 'OutlookIOS'];
+  const BUTTON_VALUE = 'yes';
+  const REQUESTED_KEY = 'encryption-requested';
+  /** Excludes X.500 addresses, which start with a slash. */
+  const SMTP_ADDRESS = /^[^\s@/][^\s@]*@[^\s@]+$/;
+
+  /** Phones report Mailbox 1.5, but those that raise our events have every later API that is used here. */
+  function supports(version) {
+    const { mailbox, requirements } = Office.context;
+    return PHONES.includes(mailbox.diagnostics.hostName) || requirements.isSetSupported('Mailbox', version);
+  }
+
+  /** Office.js reports some errors to the callback, and throws others. */
+  function callOffice(target, method, ...parameters) {
+    return new Promise((resolve, reject) => {
+      target[method](...parameters, (result) => {
+        if (result.status === 'succeeded') resolve(result.value);
+        else reject(result.error);
+      });
+    });
+  }
+
+  /** Exchange expands a list after sending, so the list's own address says nothing about its members. */
+  const isResolved = ({ emailAddress, recipientType }) =>
+    recipientType !== 'distributionList' && SMTP_ADDRESS.test(emailAddress);
+  const toAddresses = (recipients) => recipients.filter(isResolved).map(({ emailAddress }) => emailAddress);
+
+  function toDraft(sender, [to, cc, bcc], subject) {
+    const from = sender.emailAddress || Office.context.mailbox.userProfile.emailAddress;
+    if (!SMTP_ADDRESS.test(from)) throw new Error('The sender has no SMTP address');
+    const unresolved = to
+      .concat(cc, bcc)
+      .filter((recipient) => !isResolved(recipient))
+      .map(({ displayName, emailAddress }) => displayName || emailAddress);
+    return {
+      from,
+      to: toAddresses(to),
+      cc: toAddresses(cc),
+      bcc: toAddresses(bcc),
+      subject: subject || '',
+      unresolved,
+    };
+  }
+
+  /** @returns {Store} */
+  function sessionDataStore(item, call) {
+    // `getAsync` fails for a missing key, which could not be told apart from a real failure.
+    const get = (key) =>
+      call(item.sessionData, 'getAllAsync').then((values) => {
+        // Without any keys, some clients return the string "{}".
+        if (!values || typeof values[key] !== 'string') return undefined;
+        return JSON.parse(values[key]);
+      });
+    return { get, set: (key, value) => call(item.sessionData, 'setAsync', key, JSON.stringify(value)) };
+  }
+
+  /** @returns {Store} For clients without session data, which do not raise our events either. */
+  function memoryStore() {
+    const values = new Map();
+    return {
+      get: (key) => Promise.resolve(values.get(key)),
+      set: (key, value) => Promise.resolve(values.set(key, value)),
+    };
+  }
+
+  function saveToken(key, token) {
+    const settings = Office.context.roamingSettings;
+    const previous = settings.get(key);
+    if (token) settings.set(key, token);
+    else settings.remove(key);
+    return callOffice(settings, 'saveAsync').catch((error) => {
+      // An unsaved token works until the pane closes. An unsaved removal must not look like a sign-out.
+      if (token) return;
+      settings.set(key, previous);
+      throw error;
+    });
+  }
+
+  /**
+   * Tokens are in the roaming settings, the only lasting store that all runtimes can read. Each runtime has a copy from
+   * when it was loaded, and saves that copy as a whole. So only the pane saves, only for tokens, and it passes a change on
+   * to the other runtimes through the draft.
+   *
+   * @returns {Store}
+   */
+  function profileStore(draftState, isPane) {
+    const isToken = (key) => key.startsWith('token:');
+    return {
+      get: (key) =>
+        draftState.get(key).then((value) => {
+          if (isToken(key) && (isPane || value === undefined)) return Office.context.roamingSettings.get(key);
+          return value;
+        }),
+      set(key, value) {
+        if (!isToken(key) || !isPane) return draftState.set(key, value);
+        return saveToken(key, value).then(() => draftState.set(key, value));
+      },
+    };
+  }
+
+  /** @param {{ isPane: boolean }} options */
+  function create({ isPane }) {
+    const item = Office.context.mailbox.item;
+    let isClosed = false;
+    let lastRead = Promise.resolve();
+
+    /** Office.js applies every call to the current message, even through an earlier message's `item`. */
+    function call(target, method, ...parameters) {
+      if (isClosed) return Promise.reject(new Error('Another message is open'));
+      return callOffice(target, method, ...parameters);
+    }
+
+    let draftState = memoryStore();
+    if (supports('1.11')) draftState = sessionDataStore(item, call);
+
+    /** Outlook on the web allows three simultaneous calls for recipients and the subject. */
+    function readDraft() {
+      const read = (field) => call(item[field], 'getAsync');
+      const draft = lastRead
+        .then(() => Promise.all(['to', 'cc', 'bcc'].map(read)))
+        .then((recipients) =>
+          Promise.all([read('from'), read('subject')]).then(([from, subject]) =>
+            toDraft(from, recipients, subject)
+          )
+        );
+      lastRead = draft.catch(() => {});
+      return draft;
+    }
+
+    const readHeader = () =>
+      call(item.internetHeaders, 'getAsync', [HEADER]).then((headers) => (headers || {})[HEADER] || null);
+
+    function setHeader(value) {
+      if (value === null) return call(item.internetHeaders, 'removeAsync', [HEADER]);
+      return call(item.internetHeaders, 'setAsync', { [HEADER]: value });
+    }
+
+    const isEncryptionRequested = () => draftState.get(REQUESTED_KEY).then(Boolean);
+
+    /**
+     * A click on Encrypt also resolves the address being typed, which starts a preview in another runtime. The button
+     * records its request before it sets the header, so a preview that overwrites the header finds the request here.
+     */
+    function writeHeader(value) {
+      return setHeader(value)
+        .then(() => value !== BUTTON_VALUE && isEncryptionRequested())
+        .then((isOverwritten) => isOverwritten && setHeader(BUTTON_VALUE));
+    }
+
+    return {
+      readDraft,
+      readHeader,
+      writeHeader,
+      draftState,
+      profile: profileStore(draftState, isPane),
+      isEncryptionRequested,
+      setEncryptionRequested: (isOn) => draftState.set(REQUESTED_KEY, isOn),
+      callNotifications: (method, ...parameters) => call(item.notificationMessages, method, ...parameters),
+      close() {
+        isClosed = true;
+      },
+    };
+  }
+
+  return { create, canSetHeaders: () => supports('1.8') };
+})();
