@@ -91,6 +91,15 @@ export function* writeAttachment(file: PdfFile, attached: AttachedFile): Generat
   }
   file.put(parameters, { Size: sizeBytes });
   yield* file.take();
+  return addFileSpecification(file, content, attached);
+}
+
+/** `content` is the embedded file's stream. */
+export function addFileSpecification(
+  file: PdfFile,
+  content: PdfRef,
+  attached: Pick<AttachedFile, 'name' | 'relationship'>,
+): PdfRef {
   return file.add({
     Type: name('Filespec'),
     F: asciiName(attached.name),

@@ -1,7 +1,7 @@
 /**
  * Builds one PDF document: pages, shared resources, tags, bookmarks and attachment entries. `finish` writes it.
  *
- * It cannot contain scripts, forms or any action other than its painters' links.
+ * It cannot contain scripts, form fields other than a signature, or any action other than its painters' links.
  */
 import { randomBytes } from 'node:crypto';
 import { memoised } from '#domain/kernel/memoised.ts';
@@ -60,10 +60,15 @@ export class PdfDocument implements Resources {
     return { ref: this.#file.addStream(dictionary, content), key, resource: `P${this.#forms}` };
   }
 
-  /** Writes the remaining objects and returns the last chunks of the file. `attachments` are file specifications by name. */
-  finish(info: DocumentMetadata, attachments: ReadonlyMap<string, PdfRef>): Uint8Array[] {
+  /**
+   * Writes the remaining objects and returns the last chunks of the file. `attachments` are file specifications by name.
+   * `signature` is a signature dictionary, which gets an invisible field.
+   */
+  finish(info: DocumentMetadata, attachments: ReadonlyMap<string, PdfRef>, signature?: PdfRef): Uint8Array[] {
     const file = this.#file;
-    const pages = this.#writePages();
+    const signatureField = signature && file.reserve();
+    const pages = this.#writePages(signatureField);
+    if (signatureField) file.put(signatureField, buildSignatureField(signature, pages.refs[0]!));
     [...this.#fonts.values()].forEach((font, i) => {
       font.embed(file, subsetTag(i));
     });
@@ -81,11 +86,12 @@ export class PdfDocument implements Resources {
       Metadata: metadata,
       Names: attachments.size > 0 ? { EmbeddedFiles: nameTree(names, attachments) } : undefined,
       AF: attachments.size > 0 ? [...attachments.values()] : undefined,
+      AcroForm: signatureField && { Fields: [signatureField], SigFlags: 3 }, // Signed, and to be saved only by appending.
     });
     return file.end(root, { Title: info.title, Author: info.author, Producer: 'Sealgate' });
   }
 
-  #writePages(): { tree: PdfRef; refs: PdfRef[] } {
+  #writePages(signatureField: PdfRef | undefined): { tree: PdfRef; refs: PdfRef[] } {
     const { width, height } = this.#format;
     const tree = this.#file.reserve();
     const { painters } = this.flow;
@@ -108,6 +114,7 @@ export class PdfDocument implements Resources {
         key += 1;
         return annotation;
       });
+      if (signatureField && page === 0) annotations.push(signatureField);
       this.#file.put(refs[page]!, {
         Type: name('Page'),
         Parent: tree,
@@ -138,6 +145,20 @@ export class PdfDocument implements Resources {
     const dictionary = { ...common, ...image.dictionary, ColorSpace: space, SMask };
     return this.#file.addStream(dictionary, image.octets, image.deflate);
   }
+}
+
+/** ISO 32000-2 §12.7.5.5: a field and its widget in one dictionary. An empty rectangle makes it invisible. */
+function buildSignatureField(signature: PdfRef, page: PdfRef): PdfDictionary {
+  return {
+    Type: name('Annot'),
+    Subtype: name('Widget'),
+    FT: name('Sig'),
+    T: 'Signature',
+    V: signature,
+    P: page,
+    Rect: [0, 0, 0, 0],
+    F: 132, // Printed with the page, and locked.
+  };
 }
 
 /** One leaf is enough for the thousand parts that a message may have. */

@@ -87,7 +87,7 @@ export function drawCoverPage(
       gapStrip(12),
       buttonStrip(pages, node, labels.linkedFiles.button, files.url),
     ]);
-  if (footerLines(pages).length > FOOTER_LINES_MAX)
+  if (footerLines(pages, footerParagraph(pages)).length > FOOTER_LINES_MAX)
     document.flow.place([gapStrip(18), ...layOut([footerParagraph(pages)])]);
 }
 
@@ -179,19 +179,27 @@ export function drawLastPage(pages: TemplatePages, reply: PdfButton, below: read
 const footerParagraph = ({ template, values }: TemplatePages): Paragraph =>
   paragraph(linkify(fillText(template.texts.footer, values), FOOTER));
 
-function footerLines(pages: TemplatePages): Line[] {
+type FooterPages = Pick<TemplatePages, 'document' | 'context' | 'format' | 'labels'>;
+
+function footerLines(pages: FooterPages, footer: Paragraph): Line[] {
   const { typefaces } = pages.context;
   const width = contentWidth(pages.format) - PAGE_NUMBER_WIDTH;
-  const lines = fillLines(prepareParagraph(footerParagraph(pages), typefaces), width, typefaces);
+  const lines = fillLines(prepareParagraph(footer, typefaces), width, typefaces);
   return lines.filter(({ parts }) => parts.length > 0);
 }
 
-/** Draws the footer and page number on every page, once the page count is known. */
-export function drawFooters(pages: TemplatePages): void {
+/** Draws the template's footer and the page number on every page, once the page count is known. */
+export const drawFooters = (pages: TemplatePages): void => drawFooterParagraph(pages, footerParagraph(pages));
+
+/** The same for a document without a template. */
+export const drawTextFooters = (pages: FooterPages, text: string): void =>
+  drawFooterParagraph(pages, paragraph([textRun(text, FOOTER)]));
+
+function drawFooterParagraph(pages: FooterPages, footer: Paragraph): void {
   const { document, context, format, labels } = pages;
   const { painters } = document.flow;
   const { margin } = format;
-  const lines = footerLines(pages);
+  const lines = footerLines(pages, footer);
   const shown = lines.slice(0, FOOTER_LINES_MAX);
   const ellipsis =
     lines.length > shown.length ? firstLine(context, '\u00a0…', FOOTER, PAGE_NUMBER_WIDTH) : undefined;

@@ -23,6 +23,8 @@ import {
   required,
   requireOption,
   UsageError,
+  type ValueType,
+  variadicArg,
 } from '../core/command.ts';
 import { withLedger } from '../core/ledger.ts';
 import { EVENT_COLUMNS, formatTime, indent, type Lines, plural, printable, table } from '../core/output.ts';
@@ -34,6 +36,19 @@ import { organisation } from './policy-explain.ts';
 
 const PAGE_SIZE = 100;
 const ID_LENGTH = 18; // Enough for `certs show`.
+
+const stampRootsOption = option('FILE', 'Root certificates that you trust for time stamps');
+
+/** Also accepts the forms in which OpenSSL, Windows and browsers show it. */
+const sha256Fingerprint: ValueType<string> = {
+  placeholder: 'SHA256',
+  parse(text, label) {
+    const hex = text.replace(/^.*=|[\s:\p{Cf}]/gu, '').toLowerCase();
+    if (!/^[0-9a-f]{64}$/.test(hex))
+      throw new UsageError(`${label}: expected a SHA-256 fingerprint of 64 hex digits`);
+    return hex;
+  },
+};
 
 export const commands: Commands = {
   'audit list': command({
@@ -142,13 +157,13 @@ export const commands: Commands = {
       'Needs no gateway. Exits with 1 if verification fails, but not for an unchanged export that says what it lacks.',
     args: { file: arg('FILE') },
     options: {
-      stampRoots: option('FILE', 'Root certificates that you trust for time stamps'),
+      stampRoots: stampRootsOption,
       stampsTo: option('DIR', 'Save the time stamps in this directory'),
     },
     async run({ print }, { file, stampRoots, stampsTo }) {
       const { verifyExport } = await loadVerifier();
       const report = await verifyExport(file, {
-        ...(stampRoots !== undefined && { roots: await readRoots(stampRoots) }),
+        ...(stampRoots !== undefined && { roots: await readRoots(stampRoots, 'stamp-roots') }),
         onStamp(position, text, token) {
           if (stampsTo === undefined) return;
           mkdirSync(stampsTo, { recursive: true });
@@ -191,6 +206,31 @@ export const commands: Commands = {
         report && formatSigners(report),
       );
       return true;
+    },
+  }),
+
+  'audit verify-delivery': command({
+    summary: 'Verify a proof of delivery, and compare files with it',
+    details:
+      'PROOF is the PDF, or the statement.p7m in it. Each FILE is compared with the digests of the message and its attachments. Needs no gateway or network. Exits with 1 unless the proof is unchanged, was issued under the given CA, and covers every FILE.',
+    args: { proof: arg('PROOF'), files: variadicArg('FILE', false) },
+    options: {
+      ca: option('FILE', "Root CA certificate of the sender's organisation"),
+      caFingerprint: option(sha256Fingerprint, 'Fingerprint of that certificate, instead of the file'),
+      stampRoots: stampRootsOption,
+    },
+    ignoresSettings: true,
+    async run(context, { proof, files, ca, caFingerprint, stampRoots }) {
+      if (ca !== undefined && caFingerprint !== undefined)
+        throw new UsageError('give either --ca or --ca-fingerprint');
+      const { verifyDelivery } = await import('./audit-delivery.ts');
+      return verifyDelivery(context, {
+        file: proof,
+        filesToCompare: files,
+        cas: ca === undefined ? [] : await readRoots(ca, 'ca'),
+        caFingerprint,
+        timeStampCas: stampRoots === undefined ? null : await readRoots(stampRoots, 'stamp-roots'),
+      });
     },
   }),
 
@@ -312,10 +352,10 @@ const formatMissing = (missing: readonly MissingEvents[]): Lines =>
 
 const loadVerifier = () => import('#node/admin/audit/verify-export.ts');
 
-async function readRoots(file: string) {
+async function readRoots(file: string, optionName: string) {
   const { readCertificateFile } = await import('#node/formats/crypto/key-file.ts');
   const roots = readCertificateFile(readFileSync(file));
-  if (roots.length === 0) throw new UsageError(`--stamp-roots: ${file} contains no certificate`);
+  if (roots.length === 0) throw new UsageError(`--${optionName}: ${file} contains no certificate`);
   return roots;
 }
 

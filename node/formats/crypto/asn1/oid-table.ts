@@ -180,6 +180,10 @@ export const OID = {
   emailProtection: '1.3.6.1.5.5.7.3.4',
   timeStamping: '1.3.6.1.5.5.7.3.8',
   ocspSigning: '1.3.6.1.5.5.7.3.9',
+  documentSigning: '1.3.6.1.5.5.7.3.36', // RFC 9336
+  // Proofs of delivery
+  noRevocationAvailable: '2.5.29.56', // RFC 9608
+  deliveryProofPolicy: '2.25.151433602742276660392716174676523845259', // Our own, from a UUID (ITU-T X.667)
 } as const;
 
 export type OidName = keyof typeof OID;

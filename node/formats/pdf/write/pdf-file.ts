@@ -1,11 +1,12 @@
 /**
  * Writes a PDF file sequentially in chunks, never going back to earlier output.
  *
- * Every non-stream object goes into an encrypted object stream (ISO 32000-2 §7.5.7), which hides even names, numbers
- * and the document's structure. Only string-free stream dictionaries, lengths, the encryption dictionary and the
+ * Every non-stream object goes into an object stream (ISO 32000-2 §7.5.7). In an encrypted file, that hides even names,
+ * numbers and the document's structure. Only string-free stream dictionaries, lengths, the encryption dictionary and the
  * cross-reference stream are unencrypted.
  */
 import { Buffer } from 'node:buffer';
+import { randomBytes } from 'node:crypto';
 import { deflateSync } from 'node:zlib';
 import type { PdfSecurity } from '#node/formats/crypto/pdf/security.ts';
 import { name, type PdfDictionary, PdfRef, type PdfValue, serialise } from './values.ts';
@@ -17,19 +18,21 @@ const BINARY_MARKER = '%âãÏÓ\n';
 /** Five-octet offsets cover a terabyte. */
 const OFFSET_BYTES = 5;
 const INDEX_BYTES = 2;
+const FILE_ID_BYTES = 16;
 
 type XrefEntry = { readonly offset: number } | { readonly stream: number; readonly index: number };
 
 export class PdfFile {
-  readonly #security: PdfSecurity;
+  readonly #security: PdfSecurity | null;
   readonly #xrefEntries: (XrefEntry | undefined)[] = [undefined];
   #output: Uint8Array[] = [];
   #sizeBytes = 0;
   #pending: { readonly number: number; readonly text: string }[] = [];
 
-  constructor(security: PdfSecurity) {
+  /** `security` is null for a file that is not encrypted. */
+  constructor(security: PdfSecurity | null) {
     this.#security = security;
-    const version = security.algorithm === 'aes-256' ? '2.0' : '1.7';
+    const version = security?.algorithm === 'aes-256' ? '2.0' : '1.7';
     this.#push(Buffer.from(`%PDF-${version}\n${BINARY_MARKER}`, 'latin1'));
   }
 
@@ -51,11 +54,21 @@ export class PdfFile {
     return ref;
   }
 
+  /** Writes an object at once and uncompressed, as a signature dictionary must be (§12.8.1). */
+  addUncompressed(value: PdfValue): PdfRef {
+    if (this.#security) throw new Error('an uncompressed object would not be encrypted');
+    const ref = this.reserve();
+    this.#writePlainObject(ref, serialise(value));
+    return ref;
+  }
+
   /** Writes an in-memory stream. The dictionary is not encrypted, so it must contain no strings. */
   stream(ref: PdfRef, dictionary: PdfDictionary, content: Uint8Array, deflate: boolean): void {
     const plain = deflate ? deflateSync(content) : content;
-    const { iv, cipher } = this.#security.cipher(ref.number);
-    const body = [iv, cipher.update(plain), cipher.final()];
+    const encryption = this.#security?.cipher(ref.number);
+    const body = encryption
+      ? [encryption.iv, encryption.cipher.update(plain), encryption.cipher.final()]
+      : [plain];
     const Length = body.reduce((sum, chunk) => sum + chunk.length, 0);
     const Filter = deflate ? name('FlateDecode') : dictionary.Filter;
     this.#writeStreamObject(ref, unencryptedDictionary({ ...dictionary, Filter, Length }), body);
@@ -75,16 +88,16 @@ export class PdfFile {
   ): Generator<Uint8Array, number> {
     const length = this.reserve(); // Known only after the stream has been written.
     this.#beginStream(ref, unencryptedDictionary({ ...dictionary, Length: length }));
-    const { iv, cipher } = this.#security.cipher(ref.number);
+    const encryption = this.#security?.cipher(ref.number);
     const start = this.#sizeBytes;
     let contentBytes = 0;
-    this.#push(iv);
+    if (encryption) this.#push(encryption.iv);
     for (const chunk of content) {
       contentBytes += chunk.length;
-      this.#push(cipher.update(chunk));
+      this.#push(encryption ? encryption.cipher.update(chunk) : Buffer.from(chunk));
       yield* this.take();
     }
-    this.#push(cipher.final());
+    if (encryption) this.#push(encryption.cipher.final());
     const sizeBytes = this.#sizeBytes - start;
     this.#push(Buffer.from('\nendstream\nendobj\n'));
     this.#writePlainObject(length, String(sizeBytes));
@@ -102,13 +115,12 @@ export class PdfFile {
   end(root: PdfRef, metadata: PdfDictionary): Uint8Array[] {
     const info = this.add(metadata);
     this.#writeObjectStream();
-    const encrypt = this.reserve();
-    this.#writePlainObject(encrypt, serialise(this.#encryptDictionary()));
+    const encrypt = this.#security ? this.#writeEncryptDictionary(this.#security) : undefined;
     const xref = this.reserve();
     const start = this.#sizeBytes;
     this.#xrefEntries[xref.number] = { offset: start };
     const table = deflateSync(this.#buildXrefTable());
-    const id = this.#security.fileId;
+    const id = this.#security?.fileId ?? randomBytes(FILE_ID_BYTES);
     const dictionary = serialise({
       Type: name('XRef'),
       Size: this.#xrefEntries.length,
@@ -125,9 +137,9 @@ export class PdfFile {
     return this.take();
   }
 
-  #encryptDictionary(): PdfDictionary {
-    const isAes256 = this.#security.algorithm === 'aes-256';
-    return {
+  #writeEncryptDictionary(security: PdfSecurity): PdfRef {
+    const isAes256 = security.algorithm === 'aes-256';
+    const dictionary: PdfDictionary = {
       Filter: name('Standard'),
       V: isAes256 ? 5 : 4,
       R: isAes256 ? 6 : 4,
@@ -142,8 +154,11 @@ export class PdfFile {
       StmF: name('StdCF'),
       StrF: name('StdCF'),
       EncryptMetadata: true,
-      ...this.#security.entries,
+      ...security.entries,
     };
+    const ref = this.reserve();
+    this.#writePlainObject(ref, serialise(dictionary));
+    return ref;
   }
 
   /** §7.5.8.3: one row per object. */
@@ -196,7 +211,7 @@ export class PdfFile {
     this.#push(Buffer.from('\nendstream\nendobj\n'));
   }
 
-  /** An object outside of object streams: a length, or the encryption dictionary. */
+  /** An object outside of object streams: a length, or the encryption or signature dictionary. */
   #writePlainObject(ref: PdfRef, text: string): void {
     this.#xrefEntries[ref.number] = { offset: this.#sizeBytes };
     this.#push(Buffer.from(`${ref.number} 0 obj\n${text}\nendobj\n`, 'latin1'));

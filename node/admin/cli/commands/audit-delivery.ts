@@ -1,0 +1,201 @@
+/** `sealgate audit verify-delivery`: verifies a proof of delivery, and compares files with its digests. */
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
+import {
+  type ContentRow,
+  describeIssuer,
+  describeStatement,
+  formatProofTime,
+  getProofTexts,
+  listContents,
+  listLimits,
+  summariseDelivery,
+  toDisplayText,
+} from '#domain/mail/delivery-proof-text.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { ProofError, type ProofProblem } from '#node/formats/delivery-proof/proof-error.ts';
+import {
+  checkTrust,
+  type IntactProof,
+  PROOF_BYTES_MAX,
+  type ProofTrust,
+  readProof,
+} from '#node/formats/delivery-proof/verify-proof.ts';
+import type { CommandContext } from '../core/command.ts';
+import { align, indent, type Lines, printable } from '../core/output.ts';
+
+export interface DeliveryVerification {
+  readonly file: string;
+  readonly filesToCompare: readonly string[];
+  readonly cas: readonly X509Certificate[];
+  /** SHA-256, in lower-case hex. */
+  readonly caFingerprint: string | undefined;
+  readonly timeStampCas: readonly X509Certificate[] | null;
+}
+
+interface Comparison {
+  readonly file: string;
+  readonly matches: readonly ContentRow[];
+}
+
+const TEXTS = getProofTexts('en');
+
+const PROBLEMS: Readonly<Record<ProofProblem, string>> = {
+  empty: 'the file is empty',
+  'too-large': 'the file is too large to be a proof of delivery',
+  email: 'the file is an email message. Save the PDF that is attached to it, and verify that',
+  'unknown-file': 'the file is neither a PDF nor the signed statement from one (statement.p7m)',
+  'other-pdf':
+    'this PDF is not a proof of delivery as a gateway issues it. If it looks like one, it was changed, re-saved or printed: ask for the original file',
+  appended:
+    'something was added to the file after it was signed, such as a comment: ask for the original file',
+  changed: 'the file is damaged, or was changed after it was signed',
+  'wrong-signer': 'the file is signed with a certificate that is not for proofs of delivery',
+  'unknown-statement': 'this release cannot read the signed statement. Try the newest release of Sealgate',
+};
+
+export async function verifyDelivery(
+  { print }: CommandContext,
+  request: DeliveryVerification,
+): Promise<boolean> {
+  let proof: IntactProof;
+  try {
+    proof = readProof(await readLimited(request.file));
+  } catch (error) {
+    if (!(error instanceof ProofError)) throw error;
+    print({ ok: false, problem: PROBLEMS[error.problem] }, `NOT PROVEN: ${PROBLEMS[error.problem]}`);
+    return false;
+  }
+  const { statement, chain, timeStamp } = proof;
+  const pinned = chain.filter(({ sha256 }) => sha256 === request.caFingerprint);
+  const trust = checkTrust(proof, [...request.cas, ...pinned], request.timeStampCas);
+  const comparisons = await compareFiles(request.filesToCompare, listContents(statement, TEXTS));
+  const problem = findProblem(request, trust, comparisons);
+  const root = chain.at(-1)!;
+  print(
+    {
+      ok: problem === null,
+      ...(problem !== null && { problem }),
+      isSignerTrusted: trust.signerPath.ok,
+      arePagesChecked: proof.isPdf,
+      root: { name: formatDn(root.subject), fingerprint: root.sha256 },
+      validatedAtMs: trust.atMs,
+      timeStamp: timeStamp && {
+        atMs: timeStamp.atMs,
+        authority: formatDn(timeStamp.certificate.subject),
+        isVerified: trust.timeStampPath?.ok === true,
+      },
+      files: comparisons.map(({ file, matches }) => ({ file, matches: matches.map(formatContentName) })),
+      statement,
+    },
+    problem === null ? formatSuccess(proof) : `NOT PROVEN: ${problem}`,
+    statement.isDemo && `! ${TEXTS.demo}`,
+    formatTrust(proof, trust),
+    comparisons.map(formatComparison),
+    '',
+    trust.signerPath.ok ? 'The gateway states:' : 'The file claims, UNVERIFIED:',
+    indent('  ', formatStatement(proof)),
+  );
+  return problem === null;
+}
+
+/** Reads as a stream, because the size of a pipe is not known in advance. */
+async function readLimited(path: string): Promise<Buffer> {
+  const file = await buffer(createReadStream(path, { end: PROOF_BYTES_MAX }));
+  if (file.length > PROOF_BYTES_MAX) throw new ProofError('too-large');
+  return file;
+}
+
+async function compareFiles(
+  files: readonly string[],
+  contents: readonly ContentRow[],
+): Promise<Comparison[]> {
+  const contentsByDigest = Map.groupBy(contents, ({ sha256 }) => sha256);
+  const comparisons: Comparison[] = [];
+  for (const file of files) {
+    const hash = createHash('sha256');
+    for await (const chunk of createReadStream(file)) hash.update(chunk);
+    comparisons.push({ file, matches: contentsByDigest.get(hash.digest('hex')) ?? [] });
+  }
+  return comparisons;
+}
+
+function findProblem(
+  { cas, caFingerprint }: DeliveryVerification,
+  { signerPath, timeStampPath }: ProofTrust,
+  comparisons: readonly Comparison[],
+): string | null {
+  if (cas.length === 0 && caFingerprint === undefined)
+    return "anyone could have made this file. Ask the sender's organisation for its root CA certificate, and pass it with --ca FILE or --ca-fingerprint SHA256";
+  if (!signerPath.ok)
+    return signerPath.problem === 'no-path'
+      ? 'the proof was not issued under the given CA'
+      : `its certificate does not chain to the given CA (${signerPath.problem})`;
+  if (timeStampPath?.ok === false)
+    return `its time stamp does not chain to the given roots (${timeStampPath.problem})`;
+  if (comparisons.some(({ matches }) => matches.length === 0))
+    return 'the proof is genuine, but does not cover every given file';
+  return null;
+}
+
+const formatSuccess = ({ isPdf }: IntactProof): string =>
+  isPdf
+    ? 'verified: the proof was issued under the given CA, and no byte of the PDF has changed'
+    : 'verified: the statement was issued under the given CA, and is unchanged. The pages of its PDF were not checked';
+
+const formatName = ({ subject }: X509Certificate): string => toDisplayText(formatDn(subject));
+
+function formatTrust(
+  { chain, timeStamp, isPdf }: IntactProof,
+  { signerPath, timeStampPath, atMs }: ProofTrust,
+): Lines {
+  const ca = (signerPath.ok ? signerPath.path : chain).at(-1)!;
+  const isAttested = timeStampPath?.ok === true;
+  const stamp = timeStamp && `${formatProofTime(timeStamp.atMs)}, by ${formatName(timeStamp.certificate)}`;
+  return [
+    `${signerPath.ok ? 'trusted CA' : 'UNTRUSTED CA'}: ${formatName(ca)}, SHA-256 ${ca.sha256}`,
+    stamp === null && (isPdf ? 'no time stamp' : 'no time stamp: if there is one, it is in the PDF'),
+    stamp !== null && `time stamp ${isAttested ? 'verified' : 'NOT verified'}: ${stamp}`,
+    stamp !== null &&
+      timeStampPath === null &&
+      'To verify it, pass the roots that you trust with --stamp-roots FILE',
+    signerPath.ok && [
+      `the certificates were valid at ${formatProofTime(atMs)}, ${isAttested ? 'which the time stamp attests' : 'a time that only the gateway claims'}`,
+      'revocation was not checked: ask the organisation whether it has revoked its CA',
+    ],
+  ];
+}
+
+const formatContentName = ({ label, name }: ContentRow): string =>
+  name === null ? label : `${label} (${name})`;
+
+const formatComparison = ({ file, matches }: Comparison): string =>
+  printable(
+    matches.length === 0
+      ? `NO MATCH: ${file} is not the message, its text or one of its attachments`
+      : `match: ${file} is ${matches.map(formatContentName).join(', ')}`,
+  );
+
+function formatStatement({ statement }: IntactProof): Lines {
+  const rows = [
+    ...describeStatement(statement, TEXTS).flatMap((section) => section.rows),
+    ...describeIssuer(statement, TEXTS),
+  ];
+  const contents = listContents(statement, TEXTS);
+  return [
+    summariseDelivery(statement, TEXTS),
+    align(rows.map(({ label, value }) => [label, value])),
+    '',
+    align(
+      contents.map((row) => [
+        row.sha256,
+        TEXTS.format('bytes', { count: row.sizeBytes }),
+        formatContentName(row),
+      ]),
+    ),
+    '',
+    listLimits(statement, TEXTS),
+  ];
+}

@@ -1,0 +1,20 @@
+/** Why a file is not an intact proof of delivery. */
+export type ProofProblem =
+  | 'empty'
+  | 'too-large'
+  | 'email'
+  | 'unknown-file'
+  | 'other-pdf' // Any PDF without our layout, including a proof that was re-saved or printed.
+  | 'appended'
+  | 'changed'
+  | 'wrong-signer' // The signature is intact, but its certificate is not for proofs of delivery.
+  | 'unknown-statement'; // Probably from a later release.
+
+export class ProofError extends Error {
+  readonly problem: ProofProblem;
+
+  constructor(problem: ProofProblem) {
+    super(problem);
+    this.problem = problem;
+  }
+}

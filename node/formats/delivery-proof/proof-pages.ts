@@ -1,0 +1,161 @@
+/** Lays out the pages of a proof of delivery. Verification never depends on their appearance. */
+import type { DeliveryStatement } from '#domain/mail/delivery-proof.ts';
+import {
+  describeIssuer,
+  describeStatement,
+  formatProofTime,
+  listContents,
+  listLimits,
+  type ProofRow,
+  type ProofTexts,
+  summariseDelivery,
+  toDisplayText,
+} from '#domain/mail/delivery-proof-text.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import type { TimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { BODY_STYLE, GREY, LIGHT_GREY, paragraph, textRun } from '#node/formats/pdf/layout/styles.ts';
+import {
+  allSides,
+  type Block,
+  type Cell,
+  type Colour,
+  type Edge,
+  gap,
+  type Paragraph,
+  PLAIN_BOX,
+  type TextStyle,
+} from '#node/formats/pdf/text/model.ts';
+import { STATEMENT_FILE, TIME_STAMP_FILE } from './proof-container.ts';
+
+export interface ProofContent {
+  readonly statement: DeliveryStatement;
+  readonly root: X509Certificate;
+  readonly timeStamp: TimeStamp | null;
+}
+
+const ACCENT: Colour = [0.12, 0.31, 0.47];
+const TEXT: TextStyle = { ...BODY_STYLE, sizePt: 9.5 };
+const LABEL: TextStyle = { ...TEXT, colour: GREY };
+const CODE: TextStyle = { ...TEXT, sizePt: 8, mono: true };
+const TITLE: TextStyle = { ...TEXT, sizePt: 22, bold: true, colour: ACCENT };
+const HEADING: TextStyle = { ...TITLE, sizePt: 12 };
+const SUMMARY: TextStyle = { ...TEXT, sizePt: 11.5 };
+const WARNING: TextStyle = { ...SUMMARY, bold: true, colour: [0.7, 0.1, 0.1] };
+/** Leaves room for a SHA-256 digest on one line. */
+const LABEL_WIDTH = 140;
+
+/** Left to right, so that a value stays next to its label even if it starts with a right-to-left name. */
+const line = (text: string, style: TextStyle, tag: Paragraph['tag'] = 'P'): Paragraph => ({
+  ...paragraph([textRun(text, style)], { tag }),
+  direction: 'ltr',
+});
+
+const heading = (text: string): Block[] => [gap(14), line(text, HEADING, 'H2'), gap(3)];
+
+export function buildProofBlocks(content: ProofContent, texts: ProofTexts): Block[] {
+  const { statement } = content;
+  const contentRows = listContents(statement, texts).map(({ label, name, sha256, sizeBytes }) => ({
+    label,
+    children: [
+      ...(name === null ? [] : [line(name, TEXT)]),
+      line(sha256, CODE),
+      line(texts.format('bytes', { count: sizeBytes }), { ...LABEL, sizePt: 8 }),
+    ],
+  }));
+  return [
+    line(texts.title, TITLE, 'H1'),
+    gap(6),
+    ...(statement.isDemo ? [line(texts.demo, WARNING), gap(6)] : []),
+    line(summariseDelivery(statement, texts), SUMMARY),
+    ...describeStatement(statement, texts).flatMap((section) => [
+      ...heading(section.heading),
+      factTable(section.rows),
+    ]),
+    ...heading(texts.heading.limits),
+    ...listLimits(statement, texts).flatMap((limit) => [line(limit, TEXT), gap(4)]),
+    ...heading(texts.heading.content),
+    table(contentRows),
+    ...heading(texts.heading.issuer),
+    factTable(listIssuerRows(content, texts)),
+    ...heading(texts.heading.verification),
+    ...buildInstructions(content, texts),
+  ];
+}
+
+function listIssuerRows({ statement, root, timeStamp }: ProofContent, texts: ProofTexts): ProofRow[] {
+  const { label } = texts;
+  const formatName = ({ subject }: X509Certificate): string => toDisplayText(formatDn(subject));
+  return [
+    ...describeIssuer(statement, texts),
+    // Without its fingerprint, which must come from the organisation and not from the document to be verified.
+    { label: label.ca, value: formatName(root) },
+    { label: label.timeStamp, value: timeStamp ? formatProofTime(timeStamp.atMs) : texts.noTimeStamp },
+    ...(timeStamp ? [{ label: label.timeStampAuthority, value: formatName(timeStamp.certificate) }] : []),
+  ];
+}
+
+function buildInstructions({ statement, timeStamp }: ProofContent, { verification }: ProofTexts): Block[] {
+  const step = (text: string, ...commandLines: string[]): Block[] => [
+    line(text, TEXT),
+    gap(4),
+    line(commandLines.join('\n'), CODE, 'Code'),
+    gap(8),
+  ];
+  // With -attime, the commands still work after the certificates have expired.
+  const toSeconds = (ms: number): number => Math.floor(ms / 1_000);
+  return [
+    ...step(verification.intro, 'sealgate audit verify-delivery proof.pdf --ca root.pem'),
+    ...step(
+      verification.openssl,
+      'pdfdetach -saveall proof.pdf',
+      `openssl cms -verify -inform DER -in ${STATEMENT_FILE} -out statement.json \\`,
+      `  -CAfile root.pem -no-CApath -no-CAstore -attime ${toSeconds(Date.parse(statement.issuedAt))} \\`,
+      `  -explicit_policy -policy ${OID.deliveryProofPolicy}`,
+    ),
+    ...(timeStamp
+      ? step(
+          verification.timeStamp,
+          `openssl ts -verify -data ${STATEMENT_FILE} -in ${TIME_STAMP_FILE} -token_in \\`,
+          `  -CAfile tsa-root.pem -attime ${toSeconds(timeStamp.atMs)}`,
+        )
+      : []),
+  ];
+}
+
+const factTable = (rows: readonly ProofRow[]): Block =>
+  table(
+    rows.map(({ label, value, isFingerprint }) => ({
+      label,
+      children: [line(value, isFingerprint ? CODE : TEXT)],
+    })),
+  );
+
+/** Untrusted text stays in the right column, between two rules, so it cannot pass for another row. */
+function table(rows: readonly { readonly label: string; readonly children: readonly Block[] }[]): Block {
+  const cell = (children: readonly Block[], isHeader: boolean): Cell => ({
+    children,
+    style: {
+      ...PLAIN_BOX,
+      padding: { top: 2, right: isHeader ? 8 : 0, bottom: 2, left: 0 },
+      border: { ...allSides<Edge | null>(null), top: { width: 0.4, colour: LIGHT_GREY } },
+      width: isHeader ? { points: LABEL_WIDTH } : null,
+    },
+    columns: 1,
+    rows: 1,
+    isHeader,
+    align: 'top',
+  });
+  return {
+    kind: 'table',
+    isData: true,
+    style: { ...PLAIN_BOX, width: { percent: 100 } },
+    rows: rows.map(({ label, children }) => ({
+      cells: [cell([line(label, LABEL)], true), cell(children, false)],
+      background: null,
+    })),
+    spacing: 0,
+    direction: 'ltr',
+  };
+}

@@ -1,0 +1,84 @@
+/**
+ * Turns a statement of delivery into a signed document. It only reads the read models and signs once with a CA's key, so
+ * it works on any gateway, with an HSM, and without a majority.
+ */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { Language } from '#domain/kernel/language.ts';
+import type { DeliveryStatement } from '#domain/mail/delivery-proof.ts';
+import { getProofTexts } from '#domain/mail/delivery-proof-text.ts';
+import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { createProofSigner, type ProofCa } from '#node/formats/delivery-proof/proof-signer.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { TimeStampProvider } from '#node/pki/time-stamps/time-stamp-client.ts';
+import type { ActiveCa } from '#projections/authorities.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+export interface ProofPorts {
+  readonly models: Pick<ReadModels, 'cas' | 'certificates'>;
+  readonly keys: Pick<KeysPort, 'sign'>;
+  readonly timeStamp: TimeStampProvider;
+}
+
+export interface ProofRequest {
+  /** Its `issuedAt` is the signing time. */
+  readonly statement: DeliveryStatement;
+  readonly language: Language;
+  readonly wantsTimeStamp: boolean;
+}
+
+export interface ProofDocument {
+  readonly pdf: Buffer;
+  /** ASCII. */
+  readonly fileName: string;
+  /** Why a wanted time stamp is missing, for operators; otherwise null. The PDF is valid, and says that it has none. */
+  readonly timeStampProblem: string | null;
+}
+
+const RECIPIENT_CHARACTERS_MAX = 80;
+
+/** Rejects if there is no usable CA, or its key is unavailable. */
+export async function issueProof(ports: ProofPorts, request: ProofRequest): Promise<ProofDocument> {
+  const { statement, language, wantsTimeStamp } = request;
+  // The PDF writer and its fonts are large, and most gateways never issue a proof.
+  const { signStatement, writeProofPdf } = await import('#node/formats/delivery-proof/write-proof.ts');
+  const atMs = Date.parse(statement.issuedAt);
+  const ca = selectCa(ports, atMs);
+  const signer = await createProofSigner(ca, atMs);
+  const signedStatement = await signStatement(statement, signer);
+  const stamp = wantsTimeStamp
+    ? await ports.timeStamp({ signature: signedStatement, receivedAtMs: atMs })
+    : null;
+  const timeStampToken = stamp?.token ?? null;
+  const root = ca.chain.at(-1)!;
+  const pdf = await writeProofPdf({ statement, language, signer, root, signedStatement, timeStampToken });
+  const recipient = statement.recipient.replace(/[^\w.@+-]/g, '_').slice(0, RECIPIENT_CHARACTERS_MAX);
+  return {
+    pdf,
+    fileName: `${getProofTexts(language).fileName}-${recipient}.pdf`,
+    timeStampProblem: stamp?.token === null ? stamp.reason : null,
+  };
+}
+
+/**
+ * The newest CA for user certificates under our own root, or else the root. A CA under an external root is never used:
+ * that root's rules may forbid such a certificate, and would let others issue one.
+ */
+function selectCa({ models, keys }: ProofPorts, atMs: number): ProofCa {
+  const toCertificate = ({ facts }: ActiveCa): X509Certificate =>
+    readCertificateCached(fromBase64Url(facts.der));
+  const isUsable = ({ facts, isKeyOffline }: ActiveCa): boolean =>
+    !isKeyOffline && facts.notAfter > atMs && models.certificates.get(facts.sha256)?.status !== 'revoked';
+  const cas = [...models.cas.listActive()];
+  const rootCa = cas.find(({ facts }) => facts.authorityId === ROOT_CA_ID);
+  if (!rootCa) throw new Error('there is no CA yet to sign a proof of delivery');
+  const root = toCertificate(rootCa);
+  const issuingCas = cas.filter((ca) => ca.facts.purpose === 'people' && toCertificate(ca).isSignedBy(root));
+  const ca = [rootCa, ...issuingCas].findLast(isUsable);
+  if (!ca) throw new Error("no CA under the gateway's own root can sign a proof of delivery");
+  return {
+    chain: ca === rootCa ? [root] : [toCertificate(ca), root],
+    sign: (scheme, tbs) => keys.sign({ keyId: ca.facts.keyId, scheme, tbs }),
+  };
+}
