@@ -1,0 +1,358 @@
+/** The add-in's shared core, with a fake mail client and a fake network. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { describe, it, type TestContext } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import ts from 'typescript';
+import { formatPreviewedValue } from '#domain/mail/encrypt-header.ts';
+
+const SOURCE = readFileSync('node/partners/add-in/assets/core/session.js', 'utf8');
+const ALICE = 'alice@example.org';
+const SAM = 'sam@partner.example';
+const TOM = 'tom@partner.example';
+const PRIVATE = 'alice@home.example';
+
+interface PreviewRequest {
+  readonly to: string[];
+  readonly cc: string[];
+  readonly bcc: string[];
+  readonly encrypt: boolean;
+}
+
+const loadCore = (fetch?: unknown) => new Function('fetch', `${SOURCE}; return SealgateAddIn;`)(fetch);
+const locks = (view: { recipients: { address: string; isLocked: boolean }[] }): string[] =>
+  view.recipients.filter(({ isLocked }) => isLocked).map(({ address }) => address);
+
+function store(values = new Map<string, unknown>()) {
+  return {
+    get: async (key: string) => structuredClone(values.get(key)),
+    set: async (key: string, value: unknown) => void values.set(key, structuredClone(value)),
+  };
+}
+
+/** Alice is signed in and writes to Sam, who has a certificate, and to Tom, who has none. */
+function setUp(test: TestContext) {
+  test.mock.timers.enable({ apis: ['setTimeout', 'Date'] });
+  const results: Record<string, string> = { [SAM]: 'smime', [TOM]: 'unencrypted' };
+  const requests: { path: string; body: Record<string, unknown> }[] = [];
+
+  function preview({ to, cc, bcc, encrypt }: PreviewRequest): object {
+    const recipients = [...to, ...cc, ...bcc].map((address) => {
+      const result = results[address] ?? 'undecided';
+      return { address, result: encrypt && result === 'unencrypted' ? 'pdf' : result };
+    });
+    const unlocked = [...to, ...cc].filter((address) => results[address] !== 'smime');
+    if (encrypt) return { recipients, header: 'yes' };
+    return { recipients, header: unlocked.length < recipients.length ? formatPreviewedValue(unlocked) : null };
+  }
+
+  const gateway = {
+    results,
+    requests,
+    /** Runs before each response, and can delay, fail or replace it. */
+    intercept: async (_path: string): Promise<unknown> => undefined,
+  };
+
+  async function fetch(url: string, options: { body: string }): Promise<unknown> {
+    const path = url.replace('{{base}}api/', '');
+    const body = JSON.parse(options.body);
+    requests.push({ path, body });
+    const isOurs = body.domain === 'example.org';
+    const responses: Record<string, () => Response> = {
+      status: () => Response.json({ button: isOurs, preview: isOurs }),
+      code: () => Response.json({}, { status: 202 }),
+      token: () => (body.code === '123456' ? Response.json({ token: 'new' }) : refusal(400, 'wrong-code')),
+      preview: () => Response.json(preview(body)),
+    };
+    const response = responses[path]!();
+    return (await gateway.intercept(path)) ?? response;
+  }
+
+  const draft = { from: ALICE, to: [SAM, TOM], cc: [] as string[], bcc: [] as string[], subject: 'Offer' };
+  const client = { draft, header: null as string | null };
+  const adapter = {
+    readDraft: async () => structuredClone(draft),
+    readHeader: async () => client.header,
+    async writeHeader(value: string | null) {
+      client.header = value;
+    },
+    profile: store(new Map([[`token:${ALICE}`, 'token']])),
+    draftState: store(),
+  };
+
+  /** Lets time pass until the promise is settled, and returns how much with the result. */
+  async function timed<Result>(promise: Promise<Result>): Promise<{ result: Result; elapsedMs: number }> {
+    const start = Date.now();
+    const pending = Symbol();
+    for (;;) {
+      const result = await Promise.race([promise, setImmediate(pending)]);
+      if (result !== pending) return { result: result as Result, elapsedMs: Date.now() - start };
+      test.mock.timers.tick(50);
+    }
+  }
+
+  const newSession = () => loadCore(fetch).createSession(adapter);
+  return { gateway, client, draft, adapter, session: newSession(), newSession, timed };
+}
+
+const refusal = (status: number, error: string, headers = {}): Response =>
+  Response.json({ error }, { status, headers });
+const refuseConnection = () => Promise.reject(new TypeError('NetworkError'));
+const hang = () => new Promise(() => {});
+
+describe('the Encrypt button', () => {
+  it('needs neither sign-in nor the network once the domain is known', async (t) => {
+    const { gateway, client, session } = setUp(t);
+    await session.signOut();
+    assert.equal((await session.setEncrypt(true)).encrypt, false);
+    await session.refresh();
+    gateway.intercept = refuseConnection;
+    assert.equal((await session.setEncrypt(true)).encrypt, true);
+    const view = await session.refresh({ force: true });
+    assert.deepEqual([view.hasButton, view.encrypt, client.header], [true, true, 'yes']);
+    await session.setEncrypt(false);
+    assert.equal(client.header, null);
+  });
+
+  it('is not offered for another account', async (t) => {
+    const { gateway, client, draft, session } = setUp(t);
+    draft.from = PRIVATE;
+    assert.equal((await session.refresh()).phase, 'other-account');
+    assert.equal((await session.setEncrypt(true)).hasButton, false);
+    assert.deepEqual(await session.checkSend(), []);
+    assert.equal(client.header, null);
+    assert.deepEqual(gateway.requests, [{ path: 'status', body: { domain: 'home.example' } }]);
+  });
+
+  it('is not undone by a response to an earlier request', async (t) => {
+    const { gateway, client, session } = setUp(t);
+    gateway.intercept = async (path) => {
+      if (path === 'preview') await session.setEncrypt(true);
+    };
+    assert.deepEqual(locks(await session.refresh()), [SAM, TOM]);
+    assert.equal(client.header, 'yes');
+  });
+
+  it('gives up only its own locks when it is turned off offline', async (t) => {
+    const { gateway, client, session } = setUp(t);
+    await session.refresh();
+    await session.setEncrypt(true);
+    await session.refresh();
+    gateway.intercept = refuseConnection;
+    await session.setEncrypt(false);
+    assert.equal(client.header, `previewed; except=${TOM}`);
+    assert.deepEqual(await session.checkSend(), []);
+  });
+});
+
+describe('the preview', () => {
+  it('sends only addresses and the subject, and only after a change', async (t) => {
+    const { gateway, client, draft, session } = setUp(t);
+    Object.assign(draft, { body: 'Confidential', unresolved: ['Team'] });
+    const view = await session.refresh();
+    await session.refresh();
+    assert.deepEqual(locks(view), [SAM]);
+    assert.deepEqual(view.recipients.at(-1), { address: 'Team', result: 'undecided', isLocked: false });
+    assert.equal(client.header, `previewed; except=${TOM}`);
+    assert.deepEqual(gateway.requests.slice(1), [
+      { path: 'preview', body: { from: ALICE, to: [SAM, TOM], cc: [], bcc: [], subject: 'Offer', encrypt: false } },
+    ]);
+  });
+
+  it('shows no lock unless the header is set', async (t) => {
+    const { adapter, session } = setUp(t);
+    for (const writeHeader of [() => Promise.reject(new Error('refused')), async () => {}]) {
+      adapter.writeHeader = writeHeader;
+      const view = await session.refresh();
+      assert.deepEqual([view.phase, locks(view), locks(await session.peek())], ['header-failed', [], []]);
+      assert.equal((await session.setEncrypt(true)).encrypt, false);
+    }
+  });
+
+  it('shows no lock for an unknown result, or without a header from the gateway', async (t) => {
+    const { gateway, session } = setUp(t);
+    await session.refresh();
+    for (const [result, header] of [
+      ['quantum', 'previewed'],
+      ['smime', null],
+    ]) {
+      const response = Response.json({ recipients: [{ address: SAM, result }], header });
+      gateway.intercept = async (path) => (path === 'preview' ? response : undefined);
+      const view = await session.refresh({ force: true });
+      assert.deepEqual(view.recipients, [{ address: SAM, result: 'undecided', isLocked: false }]);
+    }
+  });
+
+  it('discards a response that a later one has overtaken', async (t) => {
+    const { gateway, client, session } = setUp(t);
+    await session.refresh();
+    const arrived = Promise.withResolvers<void>();
+    const released = Promise.withResolvers<void>();
+    gateway.intercept = async (path) => {
+      if (path !== 'preview') return;
+      arrived.resolve();
+      await released.promise;
+    };
+    const slow = session.refresh({ force: true });
+    await arrived.promise;
+    gateway.intercept = async () => undefined;
+    gateway.results[TOM] = 'smime';
+    await session.refresh({ force: true });
+    released.resolve();
+    assert.deepEqual(locks(await slow), [SAM, TOM]);
+    assert.equal(client.header, 'previewed');
+  });
+
+  const failures: [phase: string, intercept: () => Promise<unknown>][] = [
+    ['unreachable', refuseConnection],
+    ['unreachable', hang],
+    ['unreachable', async () => new Response('<h1>Hotel Wi-Fi</h1>')],
+    ['unreachable', async () => Response.json({})],
+    ['unreachable', async () => refusal(503, 'unavailable')],
+    ['signed-out', async () => refusal(401, 'signed-out')],
+    ['preview-off', async () => refusal(404, 'disabled')],
+    ['too-many-recipients', async () => refusal(400, 'too-many-recipients')],
+  ];
+  for (const [index, [phase, intercept]] of failures.entries()) {
+    it(`keeps the header after failure ${index + 1}, ${phase}`, async (t) => {
+      const { gateway, client, draft, session, timed } = setUp(t);
+      await session.refresh();
+      gateway.intercept = intercept;
+      draft.subject = 'Changed';
+      const { result: view } = await timed<Record<string, unknown>>(session.refresh());
+      assert.deepEqual([view.phase, view.recipients, view.hasEarlierLocks], [phase, [], true]);
+      assert.deepEqual((await timed(session.checkSend())).result, []);
+      assert.equal(client.header, `previewed; except=${TOM}`);
+    });
+  }
+
+  it('does not reveal a recipient who is moved to Bcc offline', async (t) => {
+    const { gateway, client, draft, session, timed } = setUp(t);
+    await session.refresh();
+    gateway.intercept = hang;
+    Object.assign(draft, { to: [SAM], bcc: [TOM] });
+    await timed(session.checkSend());
+    assert.equal(client.header, 'previewed');
+  });
+
+  it('waits as long as the rate limit asks', async (t) => {
+    const { gateway, session } = setUp(t);
+    await session.refresh();
+    gateway.intercept = async () => refusal(429, 'rate-limited', { 'Retry-After': '60' });
+    await session.refresh({ force: true });
+    gateway.intercept = async () => undefined;
+    t.mock.timers.tick(59_000);
+    assert.equal((await session.refresh({ force: true })).phase, 'rate-limited');
+    t.mock.timers.tick(1000);
+    assert.equal((await session.refresh({ force: true })).phase, 'ready');
+  });
+
+  it('needs a sign-in with the right code', async (t) => {
+    const { session } = setUp(t);
+    await session.signOut();
+    assert.equal(await session.requestCode(), null);
+    assert.equal(await session.submitCode('654321'), 'wrong-code');
+    assert.equal((await session.refresh()).phase, 'signed-out');
+    assert.equal(await session.submitCode(' 123 456'), null);
+    assert.deepEqual(locks(await session.refresh()), [SAM]);
+  });
+});
+
+describe('the check before sending', () => {
+  const lockLost = [{ kind: 'lock-lost', addresses: [SAM] }];
+
+  it('asks about a bounce, but not about a recipient who never had a lock', async (t) => {
+    const { gateway, session } = setUp(t);
+    assert.deepEqual(await session.checkSend(), []);
+    gateway.results[TOM] = 'bounce';
+    assert.deepEqual(await session.checkSend(), [{ kind: 'bounce', addresses: [TOM] }]);
+  });
+
+  it('asks about a lock that another script has shown, also if the gateway fails after it was lost', async (t) => {
+    const { gateway, draft, session, newSession } = setUp(t);
+    await newSession().refresh();
+    gateway.results[SAM] = 'unencrypted';
+    assert.deepEqual(await session.checkSend(), lockLost);
+    gateway.intercept = refuseConnection;
+    draft.subject = 'Changed';
+    assert.deepEqual(await session.checkSend(), lockLost);
+    draft.to = [TOM];
+    assert.deepEqual(await session.checkSend(), []);
+  });
+
+  it('asks about a lock of a reopened draft', async (t) => {
+    const { gateway, client, session } = setUp(t);
+    client.header = `previewed; except=${TOM}`;
+    gateway.results[SAM] = 'unencrypted';
+    assert.deepEqual(await session.checkSend(), lockLost);
+  });
+
+  it('asks about a lost lock even if the mail client stalls', async (t) => {
+    const { gateway, adapter, session, timed } = setUp(t);
+    await session.refresh();
+    gateway.results[SAM] = 'unencrypted';
+    await session.refresh({ force: true });
+    Object.assign(adapter, { readDraft: hang });
+    assert.deepEqual((await timed(session.checkSend())).result, lockLost);
+  });
+
+  it('asks after a change to another account, and restores the header after a change back', async (t) => {
+    const { gateway, client, draft, session } = setUp(t);
+    await session.refresh();
+    draft.from = PRIVATE;
+    assert.deepEqual(await session.checkSend(), [{ kind: 'other-account', addresses: [PRIVATE] }]);
+    assert.equal(client.header, null);
+    gateway.intercept = refuseConnection;
+    draft.from = ALICE;
+    assert.deepEqual(await session.checkSend(), []);
+    assert.equal(client.header, `previewed; except=${TOM}`);
+  });
+
+  it('asks about newsgroups if the button is on', async (t) => {
+    const { draft, session } = setUp(t);
+    Object.assign(draft, { newsgroups: ['misc.test'] });
+    assert.deepEqual(await session.checkSend(), []);
+    await session.setEncrypt(true);
+    assert.deepEqual(await session.checkSend(), [{ kind: 'newsgroups', addresses: ['misc.test'] }]);
+  });
+
+  it('does not wait for a hanging gateway, and ignores its late response', async (t) => {
+    const { gateway, client, session, timed } = setUp(t);
+    await session.refresh();
+    const released = Promise.withResolvers<void>();
+    gateway.intercept = () => released.promise;
+    gateway.results[SAM] = 'unencrypted';
+    const { result, elapsedMs } = await timed(session.checkSend());
+    assert.deepEqual(result, []);
+    assert.ok(elapsedMs <= 3000, `${elapsedMs} ms`);
+    released.resolve();
+    await timed(new Promise((resolve) => setTimeout(resolve, 1000)));
+    assert.equal(client.header, `previewed; except=${TOM}`);
+  });
+});
+
+describe('the source', () => {
+  it('has only syntax that classic Outlook runs', () => {
+    const compile = (target: ts.ScriptTarget): string =>
+      ts.transpileModule(SOURCE, { compilerOptions: { target, removeComments: true } }).outputText;
+    assert.equal(compile(ts.ScriptTarget.ES2016), compile(ts.ScriptTarget.ESNext));
+    assert.doesNotMatch(compile(ts.ScriptTarget.ESNext), / \? /);
+    assert.doesNotMatch(SOURCE, /,\s*\)/);
+  });
+
+  it('has every text in every language, with the same placeholders', () => {
+    const read = (language: string) => JSON.parse(readFileSync(`locales/${language}/add-in/client.json`, 'utf8'));
+    const shape = (language: string): string =>
+      JSON.stringify(read(language), (_key, value) =>
+        typeof value === 'string' ? String(value.match(/\{\{\w+\}\}/g)?.sort()) : value,
+      );
+    for (const language of ['de', 'nl', 'fr']) assert.equal(shape(language), shape('en'), language);
+    const { translator, describeWarning } = loadCore();
+    const texts = { en: read('en'), de: read('de') };
+    assert.equal(translator(texts, 'de-CH')('signOut'), 'Abmelden');
+    assert.equal(
+      describeWarning({ kind: 'bounce', addresses: [...'abcd', '$&', 'f', 'g'] }, translator(texts, 'it')),
+      'The message will bounce for: a, b, c, d, $& and 2 more',
+    );
+  });
+});
