@@ -21,6 +21,7 @@
  * @property {string[]} cc
  * @property {string[]} bcc
  * @property {string} subject
+ * @property {boolean} [reply] It is a reply or a forward, whatever its subject says.
  * @property {string[]} [unresolved] Names of recipients without an address, such as a list that the client cannot expand.
  * @property {string[]} [newsgroups] These do not pass through the gateway.
  * @property {boolean} [isEndToEnd] The client encrypts the message itself.
@@ -123,8 +124,8 @@ var SealgateAddIn = (() => {
   }
 
   function previewRequest(draft, header) {
-    const { from, to, cc, bcc, subject } = draft;
-    return { from, to, cc, bcc, subject, encrypt: isButton(header) };
+    const { from, to, cc, bcc, subject, reply } = draft;
+    return { from, to, cc, bcc, subject, reply, encrypt: isButton(header) };
   }
 
   /** The state of a draft that this add-in has not seen yet. A reopened draft brings its header, and so its locks. */

@@ -21,17 +21,21 @@ globalThis.SealgateCompose = (() => {
     return messenger.compose.setComposeDetails(tabId, changes);
   }
 
+  /** The header fields of the draft, template or other message from which the window was opened. */
+  async function readSavedHeaders({ type, relatedMessageId }) {
+    if (!relatedMessageId || !['draft', 'new'].includes(type)) return {};
+    return (await messenger.messages.getFull(relatedMessageId, { decrypt: false })).headers;
+  }
+
   /**
    * Thunderbird saves the header, but drops it when it opens the saved message. A draft gets it back. A template or a
    * message that is edited as new keeps only the button. Replies and forwards are left to the gateway.
    */
-  async function restoreHeader(tabId) {
-    const { type, relatedMessageId } = await messenger.compose.getComposeDetails(tabId);
-    if (!relatedMessageId || !['draft', 'new'].includes(type)) return;
-    const { headers } = await messenger.messages.getFull(relatedMessageId, { decrypt: false });
-    const saved = headers[HEADER_NAME]?.[0]?.trim() || null;
-    if (saved === null || (type === 'new' && !SealgateAddIn.isButton(saved))) return;
+  async function restoreHeader(tabId, savedHeaders) {
+    const saved = savedHeaders[HEADER_NAME]?.[0]?.trim();
+    if (!saved) return;
     const details = await messenger.compose.getComposeDetails(tabId);
+    if (details.type !== 'draft' && !SealgateAddIn.isButton(saved)) return;
     if (headerValue(details) === null) await setHeader(tabId, details, saved, false);
   }
 
@@ -40,7 +44,15 @@ globalThis.SealgateCompose = (() => {
    * @returns {Adapter & { restored: Promise<void>, forgetLists: () => void }}
    */
   function createAdapter(tabId) {
-    const restored = restoreHeader(tabId).catch(console.error);
+    let hasReferences = false;
+    const restored = messenger.compose
+      .getComposeDetails(tabId)
+      .then(readSavedHeaders)
+      .then((savedHeaders) => {
+        hasReferences = 'references' in savedHeaders;
+        return restoreHeader(tabId, savedHeaders);
+      })
+      .catch(console.error);
     const state = new Map();
     let pendingDetails = null;
     let recipients = null;
@@ -67,6 +79,7 @@ globalThis.SealgateCompose = (() => {
         ...current.resolved,
         from: SealgateRecipients.parseMailbox(details.from ?? '').address,
         subject: details.subject,
+        reply: hasReferences || ['reply', 'forward'].includes(details.type),
         newsgroups: details.newsgroups,
         isEndToEnd: details.selectedEncryptionTechnology?.encryptBody === true,
       };

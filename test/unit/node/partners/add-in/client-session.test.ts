@@ -43,7 +43,10 @@ function setUp(test: TestContext) {
     });
     const unlocked = [...to, ...cc].filter((address) => results[address] !== 'smime');
     if (encrypt) return { recipients, header: 'yes' };
-    return { recipients, header: unlocked.length < recipients.length ? formatPreviewedValue(unlocked) : null };
+    return {
+      recipients,
+      header: unlocked.length < recipients.length ? formatPreviewedValue(unlocked) : null,
+    };
   }
 
   const gateway = {
@@ -155,7 +158,10 @@ describe('the preview', () => {
     assert.deepEqual(view.recipients.at(-1), { address: 'Team', result: 'undecided', isLocked: false });
     assert.equal(client.header, `previewed; except=${TOM}`);
     assert.deepEqual(gateway.requests.slice(1), [
-      { path: 'preview', body: { from: ALICE, to: [SAM, TOM], cc: [], bcc: [], subject: 'Offer', encrypt: false } },
+      {
+        path: 'preview',
+        body: { from: ALICE, to: [SAM, TOM], cc: [], bcc: [], subject: 'Offer', encrypt: false },
+      },
     ]);
   });
 
@@ -341,7 +347,8 @@ describe('the source', () => {
   });
 
   it('has every text in every language, with the same placeholders', () => {
-    const read = (language: string) => JSON.parse(readFileSync(`locales/${language}/add-in/client.json`, 'utf8'));
+    const read = (language: string) =>
+      JSON.parse(readFileSync(`locales/${language}/add-in/client.json`, 'utf8'));
     const shape = (language: string): string =>
       JSON.stringify(read(language), (_key, value) =>
         typeof value === 'string' ? String(value.match(/\{\{\w+\}\}/g)?.sort()) : value,
