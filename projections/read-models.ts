@@ -5,6 +5,7 @@ import { PHONE_NUMBER, phoneRecordDecider } from '#domain/partners/sms/phone-rec
 import { DISCOVERED_DOMAIN, discoveredDomainDecider } from '#domain/pki/discovery/discovered-domain.ts';
 import { DOMAIN_PUBLICATION, domainPublicationDecider } from '#domain/pki/discovery/domain-publication.ts';
 import { LIST_ORGANISATION, listOrganisationDecider } from '#domain/users/list-organisation.ts';
+import { AddInProjection } from './add-in.ts';
 import { ApiTokensProjection } from './api-tokens.ts';
 import { ApprovalsProjection } from './approvals.ts';
 import { CaProjection } from './authorities.ts';
@@ -53,7 +54,7 @@ import { UsersProjection } from './users.ts';
 import { WebmailProjection } from './webmail.ts';
 
 /** The snapshot format. Increment it whenever a projection's rows, or a domain state that they hold, change shape. */
-export const READ_MODELS_FORMAT = 50;
+export const READ_MODELS_FORMAT = 51;
 
 interface SavedModels {
   readonly position: bigint;
@@ -122,6 +123,7 @@ export class ReadModels implements Projection<SavedModels> {
   readonly alertChannels = this.#add(new AlertChannelsProjection());
   readonly offlineMerges = this.#add(new OfflineMergesProjection());
   readonly upgrade = this.#add(new UpgradeProjection());
+  readonly addIn = this.#add(new AddInProjection());
   readonly goLive = this.#add(new GoLiveProjection());
   /** The last position that was applied; 0 before the first event. */
   position = 0n;

@@ -117,7 +117,8 @@ const FORMATS: readonly ReadonlySet<string>[] = [
       'WebmailAccountDiscarded WebmailAccountSuperseded ',
   ),
   parseForms(
-    'DivergenceMerged DivergenceDismissed KeyRecovered WebmailAccountRecovered ' +
+    'AddInPreviewSet ' +
+      'DivergenceMerged DivergenceDismissed KeyRecovered WebmailAccountRecovered ' +
       'RuleBookDraftSaved:8 RuleBookPublished:8 FirstRunAnswered:2 SharedSettingsChanged:2 ',
   ),
 ];

@@ -20,6 +20,7 @@ export const FINDING_ITEMS = {
   'registration-unavailable': 'configuration',
   'link-loopback': 'configuration',
   'link-not-served': 'configuration',
+  'add-in-unavailable': 'configuration',
   'domain-no-route': 'configuration',
   'demo-data': 'configuration',
   'demo-webmail': 'configuration',
@@ -40,6 +41,9 @@ export interface Finding {
 
 /** Why the gateway's own server cannot serve a link. `mismatch`: its certificate is for other names. */
 export type ServerProblem = 'off' | 'loopback' | 'noCertificate' | 'mismatch' | 'untrusted';
+
+/** Why mail clients cannot use the add-in. `logFormat`: a gateway may not know its header field yet. */
+export type AddInProblem = ServerProblem | 'noUrl' | 'loopbackUrl' | 'logFormat';
 
 export interface SenderDomain {
   readonly domain: string;
@@ -62,6 +66,8 @@ export interface ConfigurationFacts extends Services {
   >;
   /** The contact page or upload links are on, which use webmail whatever the rules say. */
   readonly hasVisitorPages: boolean;
+  /** Absent unless the mail add-in's preview is on. */
+  readonly addIn?: { readonly url: string | null; readonly problem: AddInProblem | null };
   /** The sample domain and addresses that demo mode created and that still exist. */
   readonly demoData: readonly string[];
   /** The mail domains whose incoming mail would take the default route, although the others have a mail server. */
@@ -74,7 +80,11 @@ const MAX_NAMES_SHOWN = 3;
 
 export function checkConfiguration(ruleSet: RuleSet, facts: ConfigurationFacts): Finding[] {
   const needs = getCachedNeeds(ruleSet, facts);
-  const findings = [...methodFindings(needs, facts), ...passwordFindings(needs, facts)];
+  const findings = [
+    ...methodFindings(needs, facts),
+    ...passwordFindings(needs, facts),
+    ...addInFindings(facts),
+  ];
   // In demo mode nothing leaves the machine.
   if (facts.isDemo) return findings;
   return [
@@ -146,6 +156,19 @@ function passwordFindings(needs: readonly RuleNeeds[], facts: ConfigurationFacts
   if (selfRegistration && portalUrl === null && !hasWebmail(facts))
     findings.push({ code: 'registration-unavailable', facts: {} });
   return findings;
+}
+
+function addInFindings({ addIn }: ConfigurationFacts): Finding[] {
+  if (!addIn?.problem) return [];
+  if (addIn.problem !== 'untrusted') return [{ code: 'add-in-unavailable', facts: {} }];
+  // Managed clients may trust a private CA, so this finding can be dismissed.
+  return [
+    {
+      code: 'link-not-public',
+      facts: { name: addIn.url ?? '', context: 'untrusted', site: 'portal' },
+      source: 'certificate',
+    },
+  ];
 }
 
 function linkFindings(needs: readonly RuleNeeds[], facts: ConfigurationFacts): Finding[] {

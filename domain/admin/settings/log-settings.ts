@@ -40,7 +40,24 @@ export const previewSetting = defineSetting({
   },
 });
 
+/** Whether users may sign in to the mail add-in and preview how a message will be sent. Each change ends all their tokens. */
+export const addInPreviewSetting = defineSetting({
+  name: 'addInPreview',
+  stream: 'add-in-preview',
+  event: 'AddInPreviewSet',
+  field: 'enabled',
+  schema: z.boolean(),
+  initial: false,
+  admin: {
+    read: { name: 'addIn.previewSettings', access: 'system', roles: ['network-operator', 'system-operator'] },
+    change: { name: 'addIn.setPreview', access: 'administrator' },
+    page: 'settings',
+    audit: 'row-if-changed',
+  },
+});
+
 export const LOG_SETTINGS = [
+  addInPreviewSetting,
   contactSetting,
   discoverySetting,
   keySearchSetting,

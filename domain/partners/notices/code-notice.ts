@@ -10,7 +10,7 @@ export function codeNotice(
     code,
     minutes,
   }: {
-    readonly site: 'portal' | 'message' | 'reply' | 'webmail';
+    readonly site: 'portal' | 'message' | 'reply' | 'webmail' | 'addIn';
     readonly code: string;
     readonly minutes: number;
   },

@@ -127,6 +127,12 @@ export const TOPIC_GROUPS: Readonly<Record<string, Readonly<Record<string, Topic
       example: 'webmail-only enable --delete-gateway',
       load: () => import('./commands/webmail-only.ts'),
     },
+    'add-in': {
+      summary: 'Outlook and Thunderbird add-in',
+      default: 'show',
+      example: 'add-in preview on',
+      load: () => import('./commands/add-in.ts'),
+    },
     branding: {
       summary: 'Logo, contact details, URLs',
       default: 'list',

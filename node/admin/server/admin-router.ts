@@ -9,6 +9,7 @@ import { rolesRouter } from '#node/admin/features/access/roles/roles-router.ts';
 import { checkpointStampsRouter } from '#node/admin/features/audit/checkpoint-stamps/checkpoint-stamps-router.ts';
 import { auditRouter } from '#node/admin/features/audit/log/audit-router.ts';
 import { logExportRouter } from '#node/admin/features/audit/log-export/log-export-router.ts';
+import { addInRouter } from '#node/admin/features/mail/add-in/add-in-router.ts';
 import { cloudGuideRouter } from '#node/admin/features/mail/cloud/cloud-guide-router.ts';
 import { cloudRouter } from '#node/admin/features/mail/cloud/cloud-router.ts';
 import { connectionRulesRouter } from '#node/admin/features/mail/connection-rules/connection-rules-router.ts';
@@ -128,6 +129,7 @@ const featureRouters = {
   upgrade: upgradeRouter,
   drill: drillRouter,
   keyHome: masterKeyRouter, // The master key store (legacy name).
+  addIn: addInRouter,
   contact: contactRouter,
   mailbox: mailboxRouter,
   webmail: webmailRouter,

@@ -30,6 +30,7 @@ import { createPastDeps } from '#node/admin/features/audit/log/past-deps.ts';
 import type { PastService } from '#node/admin/features/audit/log/past-service.ts';
 import { createPastService } from '#node/admin/features/audit/log/past-service.ts';
 import { createLogExportService } from '#node/admin/features/audit/log-export/log-download.ts';
+import { addInService } from '#node/admin/features/mail/add-in/add-in-service.ts';
 import { attributionAlerts } from '#node/admin/features/mail/cloud/attribution-alerts.ts';
 import { createCloudGuideService } from '#node/admin/features/mail/cloud/cloud-guide-service.ts';
 import { createCloudService } from '#node/admin/features/mail/cloud/cloud-service.ts';
@@ -91,7 +92,7 @@ import {
   conversationAlerts,
   conversationCatchUpAlerts,
 } from '#node/admin/features/policy/rules/conversation-alerts.ts';
-import { createDryRunLookups, createDryRunner } from '#node/admin/features/policy/rules/dry-runs.ts';
+import { createDryRunner } from '#node/admin/features/policy/rules/dry-runs.ts';
 import { routeAlerts } from '#node/admin/features/policy/rules/named-routes.ts';
 import { policyService } from '#node/admin/features/policy/rules/policy-service.ts';
 import type { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
@@ -145,6 +146,7 @@ import type { OcrCalls } from '#node/formats/inspection/ocr-state.ts';
 import { createInstaller } from '#node/host/upgrade/installer.ts';
 import type { ArchiveClient } from '#node/mail/protect/archive/archive-calls.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
+import { createDryRunLookups } from '#node/mail/protect/dry-run/dry-run-lookups.ts';
 import { createTlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
@@ -326,6 +328,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     ediscovery: createEdiscoveryService(deps),
     tlsOut: createTlsOutService(deps),
     pdf: branding,
+    addIn: addInService(deps),
     contact: contactService(deps),
     webmail,
     notices: noticesService(deps),

@@ -6,6 +6,7 @@ import { createCodeClaims } from '#node/admin/features/access/operators/code-cla
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
 import { openLocalStore } from '#node/admin/features/access/operators/local-store.ts';
 import { createSessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
+import { createCorrespondenceCheck } from '#node/admin/features/access/organisations/scoped-mail.ts';
 import { unrecordedCountHandler } from '#node/admin/features/audit/log-export/missing-events.ts';
 import { serveDeliveries } from '#node/admin/features/mail/messages/find-deliveries.ts';
 import { openLocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
@@ -139,7 +140,9 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     peerProxy,
     history.listCopies,
   );
-  shutdown.add(await serveDeliveries(layout, queryGateways, log));
+  shutdown.add(
+    await serveDeliveries(layout, queryGateways, createCorrespondenceCheck(deps.models, queryGateways), log),
+  );
   const localQueue = createLocalQueue({ ...deps, journal, quarantine, traces });
   const queue = createClusterQueue(localQueue, gateways, peerProxy.adminRequest);
   const mailDeps = { ...deps, gateways, peerProxy };

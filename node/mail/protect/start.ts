@@ -161,7 +161,7 @@ export const start: StartProcess = async (context) => {
     },
     log,
   );
-  const portal = settings.portal ? await startPortalBackend(deps) : null;
+  const portal = settings.portal ? await startPortalBackend({ ...deps, handleRequest }) : null;
   const webmail = await startWebmail(deps);
   const onFault = (error: Error): void => log.error({ error: error.message }, 'fault');
   shutdown.add(await serveHeartbeat(layout.protectHeartbeatSocket, onFault));
@@ -277,6 +277,7 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
   const onError = (error: Error): void =>
     log.error({ error: error.message }, 'cannot write the message trace');
   const journal = shutdown.add(openJournal(layout.trace, 'protect', { onError }));
+  const deliveries = shutdown.add(createDeliveriesClient(layout));
   const write = createSystemMailWriter({ layout, systemQueue, journal, hostname, nowMs, signSystemMail });
   return {
     settings,
@@ -303,7 +304,8 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
     hasOtherGateways: () => otherGateways.length > 0,
     systemQueue,
     sentMessages: shutdown.add(createSentMessagesClient(layout)),
-    findDeliveries: shutdown.add(createDeliveriesClient(layout)).find,
+    findDeliveries: deliveries.find,
+    hasCorrespondedWith: deliveries.hasCorrespondedWith,
     clock,
     signSystemMail,
     journal,

@@ -37,9 +37,13 @@ export function acceptForms(app: FastifyInstance): void {
   );
 }
 
-/** Rejects posts from other sites (Fetch Metadata). A link in a PDF or an email is cross-site too, but only a GET. */
-export function rejectCrossSitePosts(app: FastifyInstance): void {
+/**
+ * Rejects posts from other sites (Fetch Metadata). A link in a PDF or an email is cross-site too, but only a GET.
+ * The routes under `openPrefix` must not use cookies.
+ */
+export function rejectCrossSitePosts(app: FastifyInstance, openPrefix?: string): void {
   app.addHook('onRequest', async (request, reply) => {
+    if (openPrefix !== undefined && request.routeOptions.url?.startsWith(openPrefix)) return;
     const site = request.headers['sec-fetch-site'];
     const isCrossSite = site !== undefined && site !== 'same-origin' && site !== 'none';
     if (isCrossSite && request.method !== 'GET')

@@ -1,6 +1,7 @@
 /** The dependencies and helpers that the portal's routes share. */
 
 import type { FastifyRequest } from 'fastify';
+import type { AddInBackend } from '#node/partners/add-in/port.ts';
 import { DEFAULT_BRANDING, type PageContext } from '#node/partners/page-kit/frame.ts';
 import { browserLanguage } from '#node/partners/page-kit/http.ts';
 import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
@@ -15,6 +16,7 @@ export interface PortalDeps {
   readonly settings: NonNullable<Settings['portal']>;
   readonly drill?: DrillResponder;
   readonly backend: PortalBackend;
+  readonly addIn?: AddInBackend;
   readonly spool: SpoolWriter;
   readonly log: Log;
 }

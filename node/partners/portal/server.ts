@@ -3,12 +3,15 @@
  *
  * Routes: `answer/<link>` signs in from a PDF, `forgot/<link>` helps without its password, `register/<link>` chooses a password, and `language`. After signing in,
  * under `letter/<key>/`: `reply`, `sent`, `earlier`, `password` and `sign-out`. Cross-site posts are blocked by Fetch
- * Metadata, the SameSite cookie and the form token.
+ * Metadata, the SameSite cookie and the form token. The mail add-in is under `add-in/`.
  */
+
 import type { Server as HttpsServer } from 'node:https';
 import type { FastifyInstance } from 'fastify';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { ADD_IN_API_PREFIX, serveAddInApi } from '../add-in/serve-api.ts';
+import { serveAddInFiles } from '../add-in/serve-files.ts';
 import { BROWSER_CONNECTIONS, createPublicApp, serveAssets, UPLOAD_TIMEOUT_MS } from '../page-kit/app.ts';
 import { acceptForms, rejectCrossSitePosts, sendError, sendPage } from '../page-kit/http.ts';
 import { createCookies } from './cookies.ts';
@@ -47,6 +50,10 @@ export async function startPortalServer(
   const portal: Portal = { ...deps, cookies: createCookies(isTls) };
   serveLinks(app, portal);
   serveReplies(app, portal);
+  if (deps.addIn) {
+    serveAddInFiles(app, deps.addIn);
+    serveAddInApi(app, deps.addIn, log);
+  }
 
   app.setNotFoundHandler((request, reply) =>
     sendPage(reply, 404, outcomePage(unbrandedPageContext(portal, request), 'unknown')),
@@ -63,7 +70,7 @@ function installRequestHooks(app: FastifyInstance, log: Log): void {
   app.addHook('onRoute', (route) => {
     route.bodyLimit ??= FORM_BYTES_MAX;
   });
-  rejectCrossSitePosts(app);
+  rejectCrossSitePosts(app, ADD_IN_API_PREFIX);
   acceptForms(app);
   app.addContentTypeParser('multipart/form-data', (_request, _body, done) => done(null));
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {

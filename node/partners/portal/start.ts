@@ -1,9 +1,10 @@
 /**
- * The `portal` process: the reply pages for recipients of a PDF. It holds no private key. It seals uploads to the public
- * spool key, so it cannot read them back, and leaves every decision to the back end in `protect`.
+ * The `portal` process: the reply pages for recipients of a PDF, and the mail add-in. It holds no private key. It seals
+ * uploads to the public spool key, so it cannot read them back, and leaves every decision to the back end in `protect`.
  */
 
 import { mkdirSync } from 'node:fs';
+import { createAddInClient } from '#node/partners/add-in/client.ts';
 import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { createDrillResponder } from '#node/platform/http/drill-responder.ts';
@@ -21,6 +22,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     }
   }
   const backend = createBackendClient(layout.portalSocket);
+  const addIn = createAddInClient(layout.portalSocket);
   const spool = await SpoolWriter.open({
     incoming: layout.portalIncoming,
     ready: layout.portalReady,
@@ -34,6 +36,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     settings: settings.portal,
     drill: createDrillResponder(settings.node, layout, log),
     backend,
+    addIn,
     spool,
     log,
   };
@@ -46,6 +49,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       certificate.stop();
       await server.stop();
       backend.close();
+      addIn.close();
       await spool.close();
     },
   };

@@ -40,7 +40,7 @@ export interface PdfKeysPort {
   /** The key from which webmail servers derive account names. */
   webmailNameKey(request: Record<never, never>): Promise<Uint8Array>;
   /** The cluster secret from which one-time codes or message links are derived. Webmail servers never get it. */
-  signInSecret(request: { purpose: 'codes' | 'links' }): Promise<Uint8Array>;
+  signInSecret(request: { purpose: 'codes' | 'links' | 'add-in' }): Promise<Uint8Array>;
 }
 
 export const PDF_KEYS_METHODS: Methods<PdfKeysPort> = {

@@ -1,4 +1,4 @@
-/** The call with which `protect` asks `web` who received some encrypted data, according to the traces of all gateways. */
+/** The calls with which `protect` asks `web` who received mail, according to the traces of all gateways. */
 
 import type { Layout } from '#node/platform/config/layout.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
@@ -14,14 +14,25 @@ export type FindDeliveries = (ciphertext: string) => Promise<Deliveries>;
 
 export interface DeliveriesPort {
   find(request: { ciphertext: string }): Deliveries;
+  /** Whether the organisation has sent a message to the address, or received one from it. */
+  hasCorresponded(request: { organisation: string; address: string }): boolean;
 }
 
-/** `find` never rejects. */
-export function createDeliveriesClient(layout: Layout): { readonly find: FindDeliveries; close(): void } {
+interface DeliveriesClient {
+  readonly find: FindDeliveries;
+  /** False if the traces are unavailable. */
+  hasCorrespondedWith(organisation: string, address: string): Promise<boolean>;
+  close(): void;
+}
+
+/** Its calls never reject. */
+export function createDeliveriesClient(layout: Layout): DeliveriesClient {
   const ipc = createIpcClient<DeliveriesPort>(layout.deliveriesSocket);
   return {
     find: (ciphertext) =>
       ipc.call('find', { ciphertext }).catch(() => ({ deliveries: [], isComplete: false })),
+    hasCorrespondedWith: (organisation, address) =>
+      ipc.call('hasCorresponded', { organisation, address }).catch(() => false),
     close: () => ipc.close(),
   };
 }

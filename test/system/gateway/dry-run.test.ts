@@ -2,12 +2,14 @@
  * A dry run must predict what the pipeline does. Each message in the table is sent through a running gateway, and is
  * also dry-run as a file and, where possible, from its stated properties.
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Action } from '#domain/policy/actions.ts';
 import type { Condition } from '#domain/policy/conditions/condition.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
-import type { DryRunDecision, DryRunMail } from '#node/admin/features/policy/rules/policy-types.ts';
+import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
+import type { DryRunMail } from '#node/mail/protect/dry-run/described-mail.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';

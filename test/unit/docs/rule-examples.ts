@@ -6,7 +6,8 @@
 import { CONDITION_KINDS, type Condition } from '#domain/policy/conditions/condition.ts';
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 import { dryRunMessage } from '#node/admin/features/policy/rules/dry-run-message.ts';
-import type { DryRunDecision, DryRunMail } from '#node/admin/features/policy/rules/policy-types.ts';
+import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
+import type { DryRunMail } from '#node/mail/protect/dry-run/described-mail.ts';
 import type { CallMain, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';

@@ -2,15 +2,15 @@
  * Proves a visitor's address with an emailed code. Anyone can request one, so besides the cluster's limits for each
  * address, this gateway limits them for each mailbox, for each network and in total.
  */
+
 import { randomUUID } from 'node:crypto';
 import { addressKey, parseMailbox } from '#domain/formats/address/address.ts';
-import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { contactCodeNotice } from '#domain/partners/contact/notices.ts';
-import { rateWaitMs } from '#domain/partners/contact/sending-limits.ts';
 import { CODE_VALID_MINUTES } from '#domain/partners/one-time-code.ts';
+import { createCodeQuota } from '#node/mail/protect/codes/code-quota.ts';
 import { type CodePorts, issueCode, verifyCode } from '#node/mail/protect/codes/one-time-codes.ts';
 import { sendNotice } from '#node/mail/protect/notices/send-notice.ts';
-import { createUsageLog, senderKey } from '#node/partners/limits/usage-log.ts';
 import { getDomainBranding } from '#node/partners/page-kit/branding.ts';
 import type {
   CHECK_CONTACT_CODE,
@@ -18,13 +18,10 @@ import type {
   ResultOf,
   SEND_CONTACT_CODE,
 } from '#node/partners/webmail/protocol/visitor-requests.ts';
-import { toNetworkKey } from '#node/platform/auth/lockout.ts';
 import { type ContactPorts, noReplyAddress } from './contact-ports.ts';
 import { sealVisitorToken } from './visitor-tokens.ts';
 
 const TICKET_TTL_MS = 4 * HOUR_MS;
-const MAILBOX_HOURLY_LIMIT = 5;
-const MAILBOX_DAILY_LIMIT = 10;
 const NETWORK_HOURLY_LIMIT = 10;
 /** Excludes address literals, bare host names and source routes, which could direct the email to an arbitrary host. */
 const PUBLIC_ADDRESS = /^[^"%!@]+@[^[\]]+\.[a-z][a-z0-9-]+$/i;
@@ -40,7 +37,7 @@ export interface ContactCodes {
 export function createContactCodes(ports: ContactPorts & CodePorts): ContactCodes {
   const { models, node, nowMs } = ports;
   const { users } = models;
-  const usage = createUsageLog();
+  const consumeQuota = createCodeQuota(nowMs);
 
   function resolveParties({ domain, label, address }: Omit<ParamsOf<CheckCode>, 'code'>) {
     const to = models.contact.listMailboxes(domain).find((mailbox) => mailbox.label === label)?.address;
@@ -52,27 +49,14 @@ export function createContactCodes(ports: ContactPorts & CodePorts): ContactCode
     return { from, to, subject: `contact ${domain} ${addressKey(from)}` };
   }
 
-  /** Counts a code and returns 0, or returns the time until one may be sent. */
-  function consumeQuota(address: string, peer: string): number {
-    const atMs = nowMs();
-    const mailboxKey = `to ${senderKey(address)}`;
-    const networkKey = `network ${toNetworkKey(peer)}`;
-    const waitMs = Math.max(
-      rateWaitMs(usage.get(mailboxKey), MAILBOX_HOURLY_LIMIT, HOUR_MS, atMs),
-      rateWaitMs(usage.get(mailboxKey), MAILBOX_DAILY_LIMIT, DAY_MS, atMs),
-      rateWaitMs(usage.get(networkKey), NETWORK_HOURLY_LIMIT, HOUR_MS, atMs),
-      rateWaitMs(usage.get('all'), models.contact.settings.codesPerHour, HOUR_MS, atMs),
-    );
-    if (waitMs === 0)
-      for (const key of [mailboxKey, networkKey, 'all']) usage.add(key, { atMs, sizeBytes: 0 });
-    return waitMs;
-  }
-
   return {
     async send({ peer, language, ...entered }) {
       const parties = resolveParties(entered);
       if (typeof parties === 'string') return { kind: parties };
-      const waitMs = consumeQuota(parties.from, peer);
+      const waitMs = consumeQuota(parties.from, peer, {
+        perNetwork: NETWORK_HOURLY_LIMIT,
+        total: models.contact.settings.codesPerHour,
+      });
       if (waitMs > 0) return { kind: 'tooManyCodes', waitMs };
       const issued = await issueCode(ports, parties.subject);
       if (issued.kind === 'wait') return { kind: 'tooManyCodes', waitMs: issued.waitMs };

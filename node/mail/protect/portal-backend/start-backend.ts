@@ -1,10 +1,12 @@
-/** Starts the portal's back end in the `protect` process. */
+/** Starts the back ends of the portal and the mail add-in in the `protect` process. */
 
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { createSpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
+import { type AddInPorts, createAddInBackend } from '#node/mail/protect/add-in/add-in-backend.ts';
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
 import { createSystemMailWriter, type SystemMailSigner } from '#node/mail/protect/notices/system-mail.ts';
+import { ADD_IN_REQUESTS, type AddInBackend } from '#node/partners/add-in/port.ts';
 import { type PortalBackend, SESSIONS_MAX } from '#node/partners/portal/backend/port.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
 import { type RequestSchemas, validatedCalls } from '#node/platform/ipc/validated-calls.ts';
@@ -45,9 +47,9 @@ const REQUESTS: RequestSchemas<PortalBackend> = {
   }),
 };
 
-interface Deps extends ProtectContext, Pick<BackendDeps, 'ledger' | 'keys' | 'pdfKeys' | 'sms' | 'outbox'> {
-  readonly signSystemMail: SystemMailSigner;
-}
+type Deps = ProtectContext &
+  Pick<BackendDeps, 'ledger' | 'keys' | 'pdfKeys' | 'sms' | 'outbox'> &
+  Omit<AddInPorts, 'write'> & { readonly signSystemMail: SystemMailSigner };
 
 export async function startPortalBackend(deps: Deps): Promise<RunningProcess> {
   const { layout, node, log } = deps;
@@ -58,9 +60,13 @@ export async function startPortalBackend(deps: Deps): Promise<RunningProcess> {
   });
   const replicator = createSpoolReplicator(layout, node, log);
   const submit = createReplySubmitter({ ...deps, spool, folder: layout.portalReady, replicator });
-  const backend = createPortalBackend({ ...deps, submit, write: createSystemMailWriter(deps) });
-  const server = await startIpcServer<PortalBackend>(layout.portalSocket, {
-    calls: validatedCalls<PortalBackend>(REQUESTS, backend),
+  const write = createSystemMailWriter(deps);
+  const backend = createPortalBackend({ ...deps, submit, write });
+  const server = await startIpcServer<PortalBackend & AddInBackend>(layout.portalSocket, {
+    calls: {
+      ...validatedCalls<PortalBackend>(REQUESTS, backend),
+      ...validatedCalls<AddInBackend>(ADD_IN_REQUESTS, createAddInBackend({ ...deps, write })),
+    },
     onError: (error, method) =>
       log.error(
         { method, fault: (error as Error).name, at: stackFrames(error) },

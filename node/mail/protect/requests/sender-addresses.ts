@@ -50,7 +50,8 @@ function findListedUser({ directory }: ReadModels, address: string): string | nu
   return primary !== null && directory.isUserEntry(primary) ? primary : null;
 }
 
-function identifyUser(models: ReadModels, address: string): string {
+/** The same for all addresses of one user. */
+export function identifyUser(models: ReadModels, address: string): string {
   const untagged = listVariants(models, address).at(-1) ?? address;
   return findListedUser(models, address) ?? findListedUser(models, untagged) ?? addressKey(untagged);
 }

@@ -201,6 +201,7 @@ export function attemptsIn(scene: Scene): Record<string, Attempt> {
     'certificates.setTrust': certificate(BOB, { trust: 'trusted' }),
     'certificates.assign': certificate(MALLORY, { to: BOB }),
     'certificates.unassign': certificate(MALLORY, { to: BOB }),
+    'addIn.setPreview': { enabled: true },
     'certificates.chooseOwnerNotices': { wanted: true },
     'certificates.chooseProfile': { address: BOB, profile: 'compatible' },
     'certificates.chooseTagMark': { domain: 'partner.example', mark: '-' },

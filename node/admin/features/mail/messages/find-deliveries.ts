@@ -3,6 +3,7 @@
  * key. Also serves sent-messages.ts.
  */
 
+import type { CorrespondenceCheck } from '#node/mail/protect/dry-run/restricted-facts.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -53,12 +54,18 @@ export async function findDeliveries(queryGateways: QueryGateways, ciphertext: s
   return { deliveries, isComplete: false };
 }
 
-export function serveDeliveries(layout: Layout, queryGateways: QueryGateways, log: Log): Promise<IpcServer> {
+export function serveDeliveries(
+  layout: Layout,
+  queryGateways: QueryGateways,
+  hasCorrespondedWith: CorrespondenceCheck,
+  log: Log,
+): Promise<IpcServer> {
   const sentMessages = createSentMessageFinder(createClusterTraces(queryGateways));
   return startIpcServer<DeliveriesPort & SentMessagesPort>(layout.deliveriesSocket, {
     calls: {
       sentById: ({ spoolId }) => sentMessages.byId(spoolId),
       sentByTopic: sentMessages.byTopic,
+      hasCorresponded: ({ organisation, address }) => hasCorrespondedWith(organisation, address),
       find({ ciphertext }) {
         if (!/^[0-9a-f]{64}$/.test(ciphertext))
           throw Object.assign(new Error('not a digest'), { code: 'malformed' });

@@ -3,6 +3,7 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import {
+  type AddInProblem,
   type ConfigurationFacts,
   checkConfiguration,
   FINDING_ITEMS,
@@ -11,6 +12,7 @@ import {
   type ServerProblem,
   type Site,
 } from '#domain/admin/configuration-check/configuration-check.ts';
+import { findLinkProblem } from '#domain/admin/configuration-check/link-host.ts';
 import { hostKey } from '#domain/admin/system/shared-certificates.ts';
 import { builtInServerName } from '#domain/partners/webmail/built-in-server.ts';
 import { findIssuerForAddress } from '#domain/pki/certificates/external-issuers.ts';
@@ -19,6 +21,7 @@ import { type Alert, type AlertSource, createAlert } from '#node/admin/server/ap
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts';
 import { createRowFinder } from '#node/mail/routing/mailer-table.ts';
+import { getAddInUrl, isAddInSupported } from '#node/partners/add-in/add-in-url.ts';
 import { getDomainTemplate } from '#node/partners/page-kit/branding.ts';
 import { listPublicSigners, PUBLIC_PROTOCOLS } from '#node/pki/keyring/public-signers.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
@@ -122,6 +125,7 @@ function gatherFacts(deps: Deps, planned: PlannedConfiguration): ConfigurationFa
     hasSmsProvider: planned.hasSmsProvider ?? Boolean(models.sms.configuration.settings.provider),
     pdf: planned.pdf ?? models.pdf.policy,
     hasVisitorPages: mailboxes.length > 0 || uploadLinks,
+    ...(models.addIn.isPreviewOn && { addIn: checkAddIn({ models, settings }) }),
     demoData: [
       ...models.goLive.sampleDomains.filter((domain) => domains.includes(domain)),
       ...(planned.removesDemoData ? [] : listSampleRecipients(models)),
@@ -218,6 +222,21 @@ function findServerProblem(deps: ServerDeps, site: Site, host: string): ServerPr
   }
   if (presented === undefined) return 'mismatch';
   return hasPublicRoot(presented) ? null : 'untrusted';
+}
+
+/** Whether mail clients can reach the add-in, and at which URL. */
+export function checkAddIn(deps: ServerDeps): NonNullable<ConfigurationFacts['addIn']> {
+  const url = getAddInUrl(deps.models, deps.settings);
+  return { url, problem: findAddInProblem(deps, url) };
+}
+
+function findAddInProblem(deps: ServerDeps, url: string | null): AddInProblem | null {
+  const serverProblem = findServerProblem(deps, 'portal', URL.parse(url ?? '')?.hostname ?? '');
+  if (serverProblem === 'off') return 'off';
+  if (url === null) return 'noUrl';
+  if (!isAddInSupported(deps.models)) return 'logFormat';
+  if (deps.settings.tryOut) return null; // The mail client runs on the same machine.
+  return findLinkProblem(url) === 'loopback' ? 'loopbackUrl' : serverProblem;
 }
 
 function hasSeparateWebmailServer({ models, settings }: ServerDeps): boolean {

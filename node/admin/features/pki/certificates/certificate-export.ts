@@ -6,13 +6,13 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { encodeCertificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { createZip, type NamedFile } from '#node/formats/zip/zip-file.ts';
 import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { certificateKind } from './certificate-rows.ts';
 import type { ExportedFile, ExportFormat } from './certificates-types.ts';
 import { findCertificate, fingerprintFromId } from './known-certificates.ts';
 import { loadOpenPgpKeys } from './lazy-openpgp.ts';
-import { createZip, type NamedFile } from './zip-file.ts';
 
 const FINGERPRINT_CHARS = 16; // Enough to tell files apart when there is no address.
 

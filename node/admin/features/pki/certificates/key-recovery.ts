@@ -19,6 +19,7 @@ import {
 } from '#node/admin/server/api/service-deps.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { createZip, type NamedFile } from '#node/formats/zip/zip-file.ts';
 import { findAssignedKeys, listCertifiedKeys } from '#node/pki/ca/certified-keys.ts';
 import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
@@ -29,7 +30,6 @@ import type { ExportedFile, RecoverableKey } from './certificates-types.ts';
 import { fingerprintFromId } from './known-certificates.ts';
 import { loadOpenPgpKeys } from './lazy-openpgp.ts';
 import { isHsmKey, validateExportPassword } from './private-export.ts';
-import { createZip, type NamedFile } from './zip-file.ts';
 
 interface RecoveryCandidate {
   readonly row: RecoverableKey;

@@ -4,12 +4,11 @@
  */
 
 import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
-import { firstValue, HEADER_BYTES_MAX, type Header, parseHeader } from '#domain/formats/mime/header.ts';
-import { joinOctets, type Octets, toOctets } from '#domain/formats/mime/octets.ts';
-import type { SessionInfo, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { firstValue, type Header, parseHeader } from '#domain/formats/mime/header.ts';
+import { toOctets } from '#domain/formats/mime/octets.ts';
 import type { Message } from '#domain/kernel/text/message.ts';
 import { getHeaderAddresses } from '#domain/mail/author-claim.ts';
-import type { ClassifiedMail, ReceivedMessage } from '#domain/mail/stages.ts';
+import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import { type EvaluatedRule, explainRules } from '#domain/policy/analysis/explain.ts';
 import { getDirection } from '#domain/policy/facts.ts';
 import type { CheckResults } from '#domain/policy/mail-authentication.ts';
@@ -20,25 +19,18 @@ import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { readClaimedResults } from '#node/mail/dkim/forged-results.ts';
+import type { DryRunMail } from '#node/mail/protect/dry-run/described-mail.ts';
+import { composedInput, type RawMessage, toSpooledMail } from '#node/mail/protect/dry-run/spooled-mail.ts';
 import { classify, listMissingKeys } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { CallMain, RequestFacts, RuleSetRef } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
 import { planMessage } from '#node/mail/protect/pipeline/plan/decide.ts';
 import { withContentFindings } from '#node/mail/protect/pipeline/plan/search-content.ts';
 import { withTlsFacts } from '#node/mail/protect/pipeline/plan/tls-facts.ts';
-import { buildTraceFields, HeaderEndFinder, readHeader } from '#node/mail/receive/trace-fields.ts';
-import { composeMessage } from './compose-message.ts';
+import { HeaderEndFinder, readHeader } from '#node/mail/receive/trace-fields.ts';
 import { dryRunCopies } from './dry-run-copies.ts';
-import type { DryRunDecision, DryRunFile, DryRunMail } from './policy-types.ts';
+import type { DryRunDecision, DryRunFile } from './policy-types.ts';
 import { describePlan } from './result-text.ts';
-
-/** An uploaded .eml file: its bytes as a mail client would send them, and the default envelope derived from its header. */
-interface RawMessage {
-  readonly octets: Octets;
-  /** Null for the null sender. */
-  readonly sender: string | null;
-  readonly recipients: readonly string[];
-}
 
 /** `sender` is undefined if the header names no usable address, as in an Outlook draft. */
 type MessageFile = Omit<RawMessage, 'sender'> & { readonly sender: string | null | undefined };
@@ -179,12 +171,6 @@ const toRuleResult = ({
 const keyLookupSteps = (sources: readonly string[]): Reason[] =>
   sources.length === 0 ? [] : [reason('step.keyLookupFirst', { sources })];
 
-const composedInput = (mail: DryRunMail, hostname: string): RawMessage => ({
-  octets: composeMessage(mail, hostname),
-  sender: mail.sender === '' ? null : mail.sender,
-  recipients: mail.recipients,
-});
-
 function fileInput({ bytes, sender, recipients }: DryRunFile): RawMessage | Message {
   const file = readMessageFile(bytes);
   if ('code' in file) return file;
@@ -193,48 +179,6 @@ function fileInput({ bytes, sender, recipients }: DryRunFile): RawMessage | Mess
   const from = sender === '' ? file.sender : sender;
   if (from === undefined) return reason('testMessage.noSender');
   return { octets: file.octets, sender: from, recipients: to };
-}
-
-/** Prepends the header fields that `receive` adds. */
-function toSpooledMail(
-  { octets: bytes, sender, recipients }: RawMessage,
-  { zone, listener, tls, device }: DryRunMail | DryRunFile,
-  hostname: string,
-  receivedAtMs: number,
-): ReceivedMessage {
-  const spoolId = 'dry-run';
-  const session: SessionInfo = {
-    sessionId: spoolId,
-    listener,
-    zone,
-    peerAddress: '127.0.0.1',
-    peerPort: 0,
-    localPort: 0,
-    helo: 'localhost',
-    esmtp: true,
-    tls: tls ? { protocol: 'TLSv1.3', cipher: 'TLS_AES_256_GCM_SHA384' } : null,
-    authenticatedAs: device ?? null,
-    ...(device && { provenBy: 'password' as const }),
-    receivedAtMs,
-  };
-  const envelope: SpoolHeader['envelope'] = {
-    sender,
-    recipients: recipients.map((address) => ({ address })),
-    body: '8BITMIME',
-    smtpUtf8: false,
-    requireTls: false,
-    dsn: {},
-  };
-  const head = Buffer.from(bytes.slice(0, Math.min(bytes.sizeBytes, HEADER_BYTES_MAX)));
-  const end = new HeaderEndFinder().find(head);
-  const facts = readHeader(end === -1 ? head : head.subarray(0, end));
-  const addedFields = buildTraceFields(facts, hostname, spoolId, envelope, session);
-  const message = joinOctets([toOctets(addedFields.bytes), bytes]);
-  const { messageIdMade } = addedFields;
-  return {
-    header: { v: 1, spoolId, envelope, session, sizeBytes: message.sizeBytes, messageIdMade },
-    octets: message,
-  };
 }
 
 export interface CandidateRuleSet {

@@ -24,13 +24,14 @@ import {
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { DryRunMail } from '#node/mail/protect/dry-run/described-mail.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SavedRuleSet } from '#projections/policy.ts';
 import { describeRuleChange } from './describe-rule-change.ts';
 import type { DryRuns } from './dry-runs.ts';
 import { listRouteNames, requireKnownRoutes } from './named-routes.ts';
-import type { DryRunDecision, DryRunFile, DryRunMail, RuleSetOwner, RuleSetState } from './policy-types.ts';
+import type { DryRunDecision, DryRunFile, RuleSetOwner, RuleSetState } from './policy-types.ts';
 import { describePlan } from './result-text.ts';
 
 interface ExplainRequest extends RuleSetOwner {

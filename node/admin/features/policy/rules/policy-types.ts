@@ -5,6 +5,7 @@ import type { RuleFinding } from '#domain/policy/content-facts.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import type { DryRunArrival } from '#node/mail/protect/dry-run/described-mail.ts';
 import type { PlanResult } from './result-text.ts';
 
 export interface RuleSetState {
@@ -28,35 +29,6 @@ export interface RuleSetState {
   readonly canUndo: boolean;
   /** The version of the rule set's stream. A command must name it, and is rejected if it has changed. */
   readonly version: number;
-}
-
-/** How the test message arrives. */
-interface DryRunArrival {
-  readonly zone: 'inside' | 'outside';
-  readonly listener: string;
-  /** Whether the connection uses TLS. */
-  readonly tls: boolean;
-  /** The authenticated device that submits it, if any. */
-  readonly device?: string | undefined;
-  /** Defaults to now. */
-  readonly receivedAtMs?: number | undefined;
-}
-
-/** The properties from which a test message is composed. */
-export interface DryRunMail extends DryRunArrival {
-  /** Empty for the null sender. */
-  readonly sender: string;
-  readonly recipients: readonly string[];
-  readonly subject: string;
-  /** The body. */
-  readonly text?: string | undefined;
-  readonly sizeBytes: number;
-  readonly encrypted: boolean;
-  readonly signed: boolean;
-  /** Whether it is a meeting request. */
-  readonly calendar: boolean;
-  readonly headers: readonly { name: string; value: string }[];
-  readonly attachments: readonly { name: string; type: string }[];
 }
 
 /** A message file (.eml). */

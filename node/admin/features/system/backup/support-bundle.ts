@@ -9,8 +9,8 @@
 import { arch, availableParallelism, freemem, loadavg, release, totalmem, type, uptime } from 'node:os';
 import { allAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
-import { createZip } from '#node/admin/features/pki/certificates/zip-file.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { createZip } from '#node/formats/zip/zip-file.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 
 const EVENTS_MAX = 1000n; // A few days of activity; about 150 kB.

@@ -19,12 +19,12 @@ import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rules/rule-set-r
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { type Delegation, delegationDecider, delegationStream } from '#domain/users/delegation.ts';
 import { userDecider, userStream } from '#domain/users/user.ts';
-import { offlineKeySearch } from '#node/admin/features/policy/rules/dry-runs.ts';
 import { toPartnerKeyDetails } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import { describeKey } from '#node/formats/crypto/openpgp/public-key.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
+import { offlineKeySearch } from '#node/mail/protect/dry-run/dry-run-lookups.ts';
 import { classify } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';

@@ -14,6 +14,8 @@ held-digest:
 quarantine-preview:
   - QuarantinePreviewSet: { enabled: true }
   - QuarantinePreviewSet: { enabled: false }
+add-in-preview:
+  - AddInPreviewSet: { enabled: true }
 monthly-report:
   - ReportRecipientsSet: { to: [a@x.example], lastMonth: "2025-12" }
 role-split:

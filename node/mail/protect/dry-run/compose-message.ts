@@ -1,10 +1,10 @@
-/** Composes a message with the properties that an operator specifies, so that the rules can read it like any other. */
+/** Composes a message with the given properties, so that the rules can read it like any other. */
 
 import { lookup } from 'mrmime';
 import { encodeWords } from '#domain/formats/mime/encoded-word.ts';
 import { joinOctets, type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { formatParameter } from '#domain/formats/mime/parameters.ts';
-import type { DryRunMail } from './policy-types.ts';
+import type { DryRunMail } from './described-mail.ts';
 
 /** An entity that can be padded to any size. Filler goes between the two halves, inside the first attachment if there is one. */
 interface Entity {

@@ -1,4 +1,4 @@
-/** Builds a ZIP in memory. Meant for a few hundred kilobytes of keys, not for messages. */
+/** Builds a ZIP in memory. Meant for a few hundred kilobytes, not for messages. */
 import { buffer } from 'node:stream/consumers';
 
 const OWNER_ONLY_FILE_MODE = 0o100600;
@@ -8,7 +8,7 @@ export interface NamedFile {
   readonly bytes: Uint8Array;
 }
 
-/** Names must be unique and contain no folders. */
+/** Names must be unique, relative paths. */
 export async function createZip(files: readonly NamedFile[]): Promise<Buffer> {
   const { ZipFile } = await import('yazl');
   const zip = new ZipFile();

@@ -1,5 +1,5 @@
 /**
- * The facts of a dry run for an operator of one organisation. Keys and mobile numbers are shared by all organisations,
+ * The facts of a dry run for an operator or a user of one organisation. Keys and mobile numbers are shared by all organisations,
  * so their existence would reveal the others' correspondents. They are withheld for addresses with which this
  * organisation has exchanged no mail.
  */

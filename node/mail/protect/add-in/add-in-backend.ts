@@ -1,0 +1,170 @@
+/** The back end of the mail add-in: where it is offered, sign-in with an emailed code, and previews. */
+
+import { createHmac, randomUUID } from 'node:crypto';
+import { addressKey, canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { type Rate, TokenBucket } from '#domain/kernel/token-bucket.ts';
+import { codeNotice } from '#domain/partners/notices/code-notice.ts';
+import { CODE_VALID_MINUTES } from '#domain/partners/one-time-code.ts';
+import { createCodeQuota } from '#node/mail/protect/codes/code-quota.ts';
+import { type CodePorts, issueCode, verifyCode } from '#node/mail/protect/codes/one-time-codes.ts';
+import { getAddressLanguage, type ProtectContext } from '#node/mail/protect/context/context.ts';
+import { sendNotice } from '#node/mail/protect/notices/send-notice.ts';
+import type { WriteSystemMail } from '#node/mail/protect/notices/system-mail.ts';
+import { identifyUser } from '#node/mail/protect/requests/sender-addresses.ts';
+import { getAddInUrl, isAddInSupported } from '#node/partners/add-in/add-in-url.ts';
+import type { AddInBackend, AddInRefusal, AddInSite } from '#node/partners/add-in/port.ts';
+import { getDomainBranding } from '#node/partners/page-kit/branding.ts';
+import { DEFAULT_BRANDING } from '#node/partners/page-kit/frame.ts';
+import { toNetworkKey } from '#node/platform/auth/lockout.ts';
+import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
+import { createPreviewer, type PreviewerPorts } from './preview-lookups.ts';
+import { issueToken, maySignIn, type TokenPorts, verifyToken } from './user-tokens.ts';
+
+const RECIPIENTS_MAX = 100;
+/** When the add-in is deployed, a whole office signs in from one address. */
+const HOURLY_CODES = { perNetwork: 100, total: 300 };
+const GUESSES_PER_NETWORK: Rate = { capacity: 60, periodMs: MINUTE_MS };
+const PREVIEWS_PER_USER: Rate = { capacity: 60, periodMs: MINUTE_MS };
+/** Previews run on the thread that also serves the pipeline. */
+const PREVIEWS_IN_TOTAL: Rate = { capacity: 200, periodMs: 10_000 };
+const BUCKETS_MAX = 20_000;
+/** Validating a certificate may wait for its CA. */
+const PREVIEW_TIMEOUT_MS = 2000;
+/** Excludes quoted names and source routes, which could direct a code to another host. */
+const PLAIN_ADDRESS = /^[^"%!@]+@[^@]+$/;
+
+export type AddInPorts = PreviewerPorts &
+  TokenPorts &
+  CodePorts &
+  Pick<ProtectContext, 'log'> & { readonly write: WriteSystemMail };
+
+const rateLimited = (waitMs: number): AddInRefusal => ({ error: 'rate-limited', waitMs });
+
+function parseAddress(text: string): string | null {
+  const parsed = parseMailbox(text);
+  return parsed.ok && PLAIN_ADDRESS.test(parsed.address.text) ? addressKey(parsed.address.text) : null;
+}
+
+export function createAddInBackend(ports: AddInPorts): AddInBackend {
+  const { models, nowMs, log } = ports;
+  const consumeCodeQuota = createCodeQuota(nowMs);
+  const preview = createPreviewer(ports);
+  const buckets = boundedCache<TokenBucket>(BUCKETS_MAX);
+
+  /** Takes a token from each bucket and returns 0, or returns the time until that is possible. */
+  function consume(...limits: readonly { readonly key: string; readonly rate: Rate }[]): number {
+    for (const { key } of limits) buckets.set(key, buckets.get(key) ?? new TokenBucket());
+    const waitMs = Math.max(...limits.map(({ key, rate }) => buckets.get(key)!.waitMs(rate, nowMs())));
+    if (waitMs === 0) for (const { key } of limits) buckets.get(key)!.take();
+    return waitMs;
+  }
+
+  const hasPreview = (address: string): boolean =>
+    models.addIn.isPreviewOn && models.users.findDomain(address) !== null;
+
+  return {
+    addInSite: ({ host }) => findSite(ports, host),
+
+    async addInStatus({ domain }) {
+      const address = `postmaster@${canonicalDomain(domain) ?? ''}`;
+      const button = isAddInSupported(models) && models.users.findDomain(address) !== null;
+      return { button, preview: hasPreview(address) };
+    },
+
+    async addInCode({ peer, ...entered }) {
+      const address = parseAddress(entered.address);
+      if (address === null) return { error: 'invalid' };
+      if (!hasPreview(address)) return { error: 'disabled' };
+      const waitMs = consumeCodeQuota(address, peer, HOURLY_CODES);
+      if (waitMs > 0) return rateLimited(waitMs);
+      const issued = await issueCode(ports, codeSubject(address));
+      if (issued.kind === 'wait') return rateLimited(issued.waitMs);
+      // Not awaited, so that the response and its timing are the same for a user who has left.
+      if (maySignIn(models, address))
+        sendCode(ports, address, issued.code).catch((error: Error) =>
+          log.error({ error: error.message }, 'cannot send a code for the mail add-in'),
+        );
+      return {};
+    },
+
+    async addInToken({ peer, code, ...entered }) {
+      const address = parseAddress(entered.address);
+      if (address === null) return { error: 'invalid' };
+      if (!hasPreview(address)) return { error: 'disabled' };
+      const waitMs = consume({ key: `network ${toNetworkKey(peer)}`, rate: GUESSES_PER_NETWORK });
+      if (waitMs > 0) return rateLimited(waitMs);
+      const result = await verifyCode(ports, codeSubject(address), code);
+      if (result !== 'correct' || !maySignIn(models, address)) return { error: 'wrong-code' };
+      return { token: await issueToken(ports, address) };
+    },
+
+    async addInPreview({ token, ...draft }) {
+      if (!models.addIn.isPreviewOn) return { error: 'disabled' };
+      const address = await verifyToken(ports, token);
+      const organisation = address && models.users.findOrganisation(address);
+      if (!address || !organisation) return { error: 'signed-out' };
+      const user = identifyUser(models, address);
+      const waitMs = consume(
+        { key: `user ${user}`, rate: PREVIEWS_PER_USER },
+        { key: 'all', rate: PREVIEWS_IN_TOTAL },
+      );
+      if (waitMs > 0) return rateLimited(waitMs);
+      const from = parseAddress(draft.from);
+      if (from === null) return { error: 'invalid' };
+      if (identifyUser(models, from) !== user || models.users.findOrganisation(from) !== organisation)
+        return { error: 'not-your-address' };
+      if (draft.to.length + draft.cc.length + draft.bcc.length > RECIPIENTS_MAX)
+        return { error: 'too-many-recipients' };
+      const result = await withTimeout(preview({ ...draft, from }, organisation), PREVIEW_TIMEOUT_MS);
+      return result ?? { error: 'unavailable' };
+    },
+  };
+}
+
+const codeSubject = (address: string): string => `add-in ${address}`;
+
+function sendCode(ports: AddInPorts, to: string, code: string): Promise<void> {
+  const { models, node, nowMs } = ports;
+  const user = models.users.findEnrolled(identifyUser(models, to));
+  const language = user?.language ?? getAddressLanguage(models, to);
+  return sendNotice(ports, {
+    id: `add-in code ${randomUUID()}`,
+    spoolId: `${node}.0.add-in-code`,
+    kind: 'signInCode',
+    to,
+    toName: user?.name,
+    language,
+    expiresAtMs: nowMs() + CODE_VALID_MINUTES * MINUTE_MS,
+    traceFields: { purpose: 'code' },
+    content: codeNotice(language, { site: 'addIn', code, minutes: CODE_VALID_MINUTES }),
+  });
+}
+
+/** A request to a mail domain's own host name gets that domain's URL and branding. */
+async function findSite({ models, settings, pdfKeys }: AddInPorts, host: string): Promise<AddInSite | null> {
+  const commonUrl = getAddInUrl(models, settings);
+  if (commonUrl === null || !isAddInSupported(models)) return null;
+  const domains = [...models.users.domains()].map(({ domain }) => domain);
+  const owner = domains.find((domain) => {
+    const url = getAddInUrl(models, settings, domain);
+    return url !== null && url !== commonUrl && new URL(url).hostname === host.toLowerCase();
+  });
+  const base = getAddInUrl(models, settings, owner) ?? commonUrl;
+  const { hostname } = new URL(base);
+  const domain = domains.find((name) => `.${hostname}`.endsWith(`.${name}`)) ?? null;
+  const brandedDomain = owner ?? domain;
+  return {
+    base,
+    id: deriveGuid(await pdfKeys.signInSecret({ purpose: 'add-in' })),
+    domain,
+    branding: brandedDomain === null ? DEFAULT_BRANDING : getDomainBranding(models, brandedDomain, 'en'),
+  };
+}
+
+/** In the form of a random UUID (RFC 9562 §5.4). */
+function deriveGuid(secret: Uint8Array): string {
+  const hex = createHmac('sha256', secret).update('installation').digest('hex');
+  return hex.replace(/^(.{8})(.{4})(.{3})(.{3})(.{12}).*/, '$1-$2-4$3-8$4-$5');
+}

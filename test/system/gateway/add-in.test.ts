@@ -1,0 +1,88 @@
+/** The mail add-in on a real gateway, whose portal is confined: files, sign-in, preview and delivery. */
+import assert from 'node:assert/strict';
+import { after, before, it } from 'node:test';
+import { ruleChoicesSchema, ruleSetFromChoices } from '#domain/policy/templates/rule-set-choices.ts';
+import { EMPTY_DRAFT, runAddInGateway } from '#test/support/gateway/add-in.ts';
+import { submit } from '#test/support/gateway/submit.ts';
+import { until } from '#test/support/gateway/until.ts';
+
+const alice = 'alice@example.org';
+const stranger = 'sam@stranger.example';
+
+let stage: Awaited<ReturnType<typeof runAddInGateway>>;
+let token: string;
+
+before(async () => {
+  stage = await runAddInGateway();
+  const { admin } = stage.gateway;
+  const version = async (): Promise<number> =>
+    (await admin.query<{ version: number }>('policy.state')).version;
+  const book = ruleSetFromChoices(ruleChoicesSchema.parse({ withoutKey: 'pdf' }));
+  await admin.mutate('policy.saveDraft', { book, version: await version() });
+  await admin.mutate('policy.publish', { version: await version(), reason: 'test' });
+  token = await stage.signIn(alice);
+});
+after(() => stage.gateway.remove());
+
+const previewStatus = async (): Promise<number> =>
+  (await stage.post('preview', { ...EMPTY_DRAFT, from: alice }, token)).status;
+
+it('serves the manifest and the extension at the URLs that the admin API names', async () => {
+  const { downloads } = await stage.gateway.admin.query<{ downloads: Record<string, string> }>(
+    'addIn.status',
+  );
+  const manifest = await (await fetch(downloads.outlook!)).text();
+  assert.ok(manifest.includes(`${stage.base}outlook/pane.html`));
+  assert.match(manifest, /<Id>[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}<\/Id>/);
+  const extension = Buffer.from(await (await fetch(downloads.thunderbird!)).arrayBuffer());
+  assert.equal(extension.toString('latin1', 0, 2), 'PK');
+  assert.ok(extension.includes('core/texts.json'));
+});
+
+it('raises an alert, because other machines cannot reach this portal', async () => {
+  assert.match(JSON.stringify(await stage.gateway.admin.query('checklist.list')), /add-in-unavailable/);
+});
+
+it('delivers a message as its preview said', async () => {
+  const draft = { from: alice, to: [stranger, 'bob@example.org'] };
+  assert.deepEqual(await stage.preview(token, draft), {
+    recipients: [
+      { address: stranger, result: 'unencrypted' },
+      { address: 'bob@example.org', result: 'internal' },
+    ],
+    header: null,
+  });
+  const { recipients, header } = await stage.preview(token, { ...draft, encrypt: true });
+  assert.equal(recipients[0]?.result, 'pdf');
+  const mail = `From: ${alice}\r\nTo: ${stranger}\r\nSubject: Hello\r\nX-Sealgate-Encrypt: ${header}\r\n\r\nThe secret text.\r\n`;
+  await submit(stage.gateway.insidePort, { from: alice, to: [stranger], mail });
+  const { text } = await stage.gateway.arrival(stranger);
+  assert.match(text, /application\/pdf/);
+  assert.doesNotMatch(text, /The secret text/);
+});
+
+it('hides the keys of strangers once there is a second organisation, but not those of correspondents', async () => {
+  await stage.gateway.admin.mutate('organisations.add', { name: 'other', reason: 'test' });
+  let results = '';
+  const isRestricted = async (): Promise<boolean> => {
+    const to = [stranger, 'new@stranger.example'];
+    const { recipients } = await stage.preview(token, { from: alice, to, encrypt: true });
+    results = recipients.map(({ result }) => result).join();
+    return results === 'pdf,encrypted';
+  };
+  await until(isRestricted, 90_000, () => results);
+});
+
+it('ends all tokens when the preview is turned off and on', async () => {
+  for (const [enabled, status] of [
+    [false, 404],
+    [true, 401],
+  ] as const) {
+    await stage.gateway.admin.mutate('addIn.setPreview', { enabled });
+    await until(
+      async () => (await previewStatus()) === status,
+      30_000,
+      () => `not ${status}`,
+    );
+  }
+});
