@@ -16,11 +16,16 @@ export const isAddInSupported = ({ signIn }: Pick<ReadModels, 'signIn'>): boolea
 /** Ends with a slash. With `domain`, that mail domain's own portal URL applies. Null if the portal has no URL. */
 export function getAddInUrl(
   models: Pick<ReadModels, 'users' | 'pdf'>,
-  { tryOut, portal }: Pick<Settings, 'tryOut' | 'portal'>,
+  { portal }: Pick<Settings, 'portal'>,
   domain?: string,
 ): string | null {
   const configured = domain === undefined ? models.pdf.policy.portalUrl : getPortalUrl(models, domain);
-  const demoUrl = tryOut && portal ? `http://127.0.0.1:${portal.port}` : null;
-  const portalUrl = configured ?? demoUrl;
+  const portalUrl = configured ?? findLocalUrl(portal);
   return portalUrl && (URL.parse(`${portalUrl.replace(/\/+$/, '')}/add-in/`)?.href ?? null);
+}
+
+/** A portal URL must use HTTPS. Without one, a mail client on the gateway's own machine can still try the add-in. */
+function findLocalUrl(portal: Settings['portal']): string | null {
+  if (portal?.address !== '127.0.0.1' || portal.behindTls || portal.tlsCertificate !== undefined) return null;
+  return `http://127.0.0.1:${portal.port}`;
 }

@@ -1,7 +1,6 @@
 /** A gateway that serves the mail add-in, and a client for its API. */
 
 import assert from 'node:assert/strict';
-import { pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
 import type { Draft, Preview } from '#node/partners/add-in/port.ts';
 import { freePort } from '../free-port.ts';
 import { decodeQuotedPrintable } from './mail-catcher.ts';
@@ -72,12 +71,9 @@ export async function runAddInGateway(
 ): Promise<AddInClient & { readonly gateway: Gateway }> {
   const port = await freePort();
   const gateway = await runGateway({ ...settings, portal: { address: '127.0.0.1', port } });
-  const portalUrl = `http://127.0.0.1:${port}`;
-  const client = addInClient(gateway, `${portalUrl}/add-in/`);
+  const client = addInClient(gateway, `http://127.0.0.1:${port}/add-in/`);
   try {
     await addOurDomain(gateway, 'example.org');
-    const policy = pdfPolicySchema.parse({ portalUrl, singleSignIn: false });
-    await gateway.admin.mutate('pdf.setPolicy', { policy, reason: 'test' });
     await gateway.admin.mutate('addIn.setPreview', { enabled: true });
     const isOn = async (): Promise<boolean> => {
       const response = await client.post('status', { domain: 'example.org' }).catch(() => null);

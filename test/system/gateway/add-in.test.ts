@@ -1,4 +1,8 @@
-/** The mail add-in on a real gateway, whose portal is confined: files, sign-in, preview and delivery. */
+/**
+ * The mail add-in on a real gateway, whose portal is confined: files, sign-in, preview and delivery.
+ *
+ * @story
+ */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { ruleChoicesSchema, ruleSetFromChoices } from '#domain/policy/templates/rule-set-choices.ts';

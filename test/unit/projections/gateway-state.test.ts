@@ -508,7 +508,7 @@ describe('the shape of a snapshot', () => {
       .digest('hex');
     assert.deepEqual(
       { format: READ_MODELS_FORMAT, shape },
-      { format: 50, shape: 'cbe2c6224cc0259f8e1f08871d3a2c6ad413cf29450f3d58d4aae6d9c87e1039' },
+      { format: 51, shape: '3e8c00979c5c8dffd1e8b0a34626a338f3b63cb7cd2a5308f2e0e5afbe2f8ae5' },
     );
   });
 });
