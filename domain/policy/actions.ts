@@ -21,6 +21,7 @@ const headerValue = z
   .regex(/^[^\r\n\0]*$/, FIELD_MESSAGES.noLineBreaks);
 const signMethod = z.enum(['smime', 'openpgp']);
 const method = z.enum(['smime', 'openpgp', 'tls', 'pdf', 'webmail']);
+const timeStampRequirement = z.enum(['if-possible', 'required']);
 const signInMethodsSchema = z.array(z.enum(SIGN_IN_METHODS)).min(1).max(SIGN_IN_METHODS.length);
 const mailbox = z
   .string()
@@ -46,7 +47,7 @@ const actionSchema = z.discriminatedUnion('do', [
      * Timestamps S/MIME signatures. If no timestamp authority responds, `if-possible` sends the message without a
      * timestamp; `required` defers and eventually bounces it.
      */
-    timeStamp: z.enum(['if-possible', 'required']).optional(),
+    timeStamp: timeStampRequirement.optional(),
     /** Signs with the keys of the author's domain, always or only if the author has none. Default: the author's own keys. */
     as: z.enum(['domain', 'domain-if-needed']).optional(),
     /**
@@ -120,6 +121,12 @@ const actionSchema = z.discriminatedUnion('do', [
   }),
   /** Notifies the sender of the outcome for each recipient. */
   z.strictObject({ do: z.literal('acknowledge') }),
+  /** Sends the sender a signed proof of delivery for each recipient, like `{proof}`. */
+  z.strictObject({
+    do: z.literal('proof'),
+    /** With `required`, the proof waits for a timestamp authority. The message never does. */
+    timeStamp: timeStampRequirement.optional(),
+  }),
   /** Sends a notification with the rule, sender, recipients, time and trace ID, but none of the message's content. */
   z.strictObject({ do: z.literal('alert'), to: mailboxes }),
 ]);
@@ -155,6 +162,7 @@ const CARDINALITY: Readonly<Record<Action['do'], 'exclusive' | 'once' | 'repeata
   route: 'auxiliary',
   makeKeys: 'repeatable',
   acknowledge: 'auxiliary',
+  proof: 'auxiliary',
   alert: 'auxiliary',
 };
 export const TERMINAL_ACTIONS: readonly Action['do'][] = ['backToSender', 'hold', 'delete'];
@@ -254,6 +262,8 @@ export function toHeaderEdits(action: Action): HeaderEdit[] {
       return []; // See plan.ts.
     case 'scan':
       return []; // See plan-scan.ts.
+    case 'proof':
+      return []; // See plan-proof.ts.
     case 'acknowledge':
     case 'alert':
     case 'makeKeys':

@@ -127,6 +127,10 @@ export interface MailFacts {
   readonly fromSigners?: FromSigners;
   /** A mail system's delivery report, as opposed to an automatic reply or a receipt, which also have no envelope sender. */
   readonly isBounce: boolean;
+  /** From inside: its header says that a program replied to, or forwarded, another message. */
+  readonly isAutomaticResponse?: true;
+  /** From inside: it is the email with a proof of delivery, or replies to or forwards one. */
+  readonly refersToProof?: true;
   /**
    * From inside: what kind of automatic message it is (domain/mail/automatic-message.ts). `absence` is a reply that only
    * says that its author is away. `report` is a mail system's bounce in a format of its own. `unrecognised` has the null

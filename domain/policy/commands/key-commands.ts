@@ -1,6 +1,6 @@
 /**
- * The built-in subject commands `{send_keys}`, `{send_keys_pgp}` and `{send_keys_smime}`, which attach the sender's
- * keys and certificates. A rule set can rename them in its own commands (docs/reference/subject-commands.md).
+ * The built-in subject commands: `{send_keys}`, `{send_keys_pgp}` and `{send_keys_smime}`, which attach the sender's keys and
+ * certificates, and `{proof}`. A rule set can rename them in its own commands (docs/reference/subject-commands.md).
  */
 
 import { findCommandCandidates, normalizeCommand, wordsInBraces } from '#domain/formats/mime/subject.ts';
@@ -14,10 +14,11 @@ const KEY_COMMANDS: Readonly<Record<string, readonly SignMethod[]>> = {
   send_keys_pgp: ['openpgp'],
 };
 
-/** The names by which rules refer to these commands. */
-export const KEY_COMMAND_NAMES: readonly string[] = Object.keys(KEY_COMMANDS);
+/** Requests a proof of delivery. */
+export const PROOF_COMMAND = 'proof';
 
-export const isKeyCommand = (word: string): boolean => Object.hasOwn(KEY_COMMANDS, word);
+/** The names by which rules refer to these commands. */
+export const BUILT_IN_COMMANDS: readonly string[] = [...Object.keys(KEY_COMMANDS), PROOF_COMMAND];
 
 /** Commands as a rule set defines them: each name maps to the word, or the alternative words, that senders type. */
 export type ConfiguredCommands = Readonly<Record<string, string | readonly string[]>>;
@@ -31,7 +32,7 @@ export function effectiveCommands(configured: ConfiguredCommands): Record<string
     ([command, words]) => [command, [words].flat().map(normalizeCommand)] as const,
   );
   const customWords = new Set(custom.flatMap(([, words]) => words));
-  const builtIn = KEY_COMMAND_NAMES.filter((word) => !customWords.has(word));
+  const builtIn = BUILT_IN_COMMANDS.filter((word) => !customWords.has(word));
   return { ...Object.fromEntries(builtIn.map((word) => [word, [word]])), ...Object.fromEntries(custom) };
 }
 
@@ -70,6 +71,8 @@ export function commandWarnings(configured: ConfiguredCommands): RuleSetProblem[
 
 /** The kinds of key that the sender's commands ask to attach. */
 export function requestedKeyKinds(commands: ReadonlySet<string>): SignMethod[] {
-  const kinds = new Set(KEY_COMMAND_NAMES.flatMap((word) => (commands.has(word) ? KEY_COMMANDS[word]! : [])));
+  const kinds = new Set(
+    Object.entries(KEY_COMMANDS).flatMap(([name, methods]) => (commands.has(name) ? methods : [])),
+  );
   return [...kinds];
 }

@@ -34,6 +34,8 @@ export const FOREIGN_KEYWORD = '{foreign keyword}';
 /** A ticket system may put its own text before the prefix. */
 const REPLY_PREFIX = /(?:^|[\s\]])(?:re|fwd?|aw|wg|antw|doorst|tr|réf?|sv|vs)(?:\[\d+\])? ?:/iu;
 
+const BRACED_WORD = /[{｛][^{}｛｝]{1,60}[}｝] ?/gu;
+
 /** Adds `TYPED_TAG`, `FOREIGN_KEYWORD` and `IN_REPLY` to the `words` of a subject if they apply. */
 export function withContextWords(
   words: readonly string[],
@@ -41,28 +43,30 @@ export function withContextWords(
   isReply: boolean,
   passwordCommands: readonly string[] = [],
 ): readonly string[] {
+  // Some forms count only at the start or the end of the subject, where a command such as `{proof}` must not hide them.
+  const variants = [...new Set([subject, subject.replace(BRACED_WORD, '').trim()])];
   const all = [
-    ...withTypedTag(words, subject, isReply),
-    ...(hasForeignKeyword(subject) || impliesProtection(subject, passwordCommands) ? [FOREIGN_KEYWORD] : []),
+    ...words,
+    ...(variants.some((variant) => hasTypedTag(words, variant, isReply)) ? [TYPED_TAG] : []),
+    ...(variants.some(hasForeignKeyword) || impliesProtection(subject, passwordCommands)
+      ? [FOREIGN_KEYWORD]
+      : []),
   ];
   // Any prefix counts, such as `Automatic reply:`, and a mail server or ticket system may have put its own tag first.
   const isInherited = words.length > 0 && /[:：]/.test(subject.slice(0, subject.lastIndexOf('[')));
   return isReply && isInherited ? [...all, IN_REPLY] : all;
 }
 
-function withTypedTag(words: readonly string[], subject: string, isReply: boolean): readonly string[] {
-  if (!words.some((word) => ENCRYPTED_WORDS.has(word))) return words;
-  const isTyped = [...subject.matchAll(/[[［]([^[\]［］]{1,200})[\]］]/gu)].some(
-    ({ 0: tag, 1: text = '', index }) => {
-      const items = text.split(',').map(toBracketedWord);
-      if (!items.some((item) => ENCRYPTED_WORDS.has(item))) return false;
-      // Nobody types `[encrypted, signature valid]`.
-      if (items.length > 1) return !items.every((item) => STATUS_TAG_WORDS.has(item));
-      // The gateway puts its tag first, and a reply puts its prefix before that.
-      const before = subject.slice(0, index).trim();
-      const isAppended = index + tag.length === subject.length && !/[:\]]$/.test(before);
-      return before === '' || isAppended || !(isReply || REPLY_PREFIX.test(before));
-    },
-  );
-  return isTyped ? [...words, TYPED_TAG] : words;
+function hasTypedTag(words: readonly string[], subject: string, isReply: boolean): boolean {
+  if (!words.some((word) => ENCRYPTED_WORDS.has(word))) return false;
+  return [...subject.matchAll(/[[［]([^[\]［］]{1,200})[\]］]/gu)].some(({ 0: tag, 1: text = '', index }) => {
+    const items = text.split(',').map(toBracketedWord);
+    if (!items.some((item) => ENCRYPTED_WORDS.has(item))) return false;
+    // Nobody types `[encrypted, signature valid]`.
+    if (items.length > 1) return !items.every((item) => STATUS_TAG_WORDS.has(item));
+    // The gateway puts its tag first, and a reply puts its prefix before that.
+    const before = subject.slice(0, index).trim();
+    const isAppended = index + tag.length === subject.length && !/[:\]]$/.test(before);
+    return before === '' || isAppended || !(isReply || REPLY_PREFIX.test(before));
+  });
 }

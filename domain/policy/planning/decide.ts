@@ -16,6 +16,7 @@ import { planWithEncryptionDemand } from './plan-encryption-demand.ts';
 import { allFailedLookups, planFailedLookup, withKeysAssumed } from './plan-failed-lookup.ts';
 import { planWithFirstDecision } from './plan-first-decision.ts';
 import { planKeys } from './plan-keys.ts';
+import { planProof } from './plan-proof.ts';
 import { planScan } from './plan-scan.ts';
 import { planTlsFallback } from './plan-tls-fallback.ts';
 
@@ -91,9 +92,10 @@ export function decide(ruleSetFor: RuleSetLookup, view: DecisionView): Recipient
     const failed = [recipient, ...forwarded].flatMap(allFailedLookups);
     return planFailedLookup(plan, withKeys, failed, mail);
   };
-  return recipients.map((recipient) =>
-    planScan(planBeforeScan(recipient), recipient.scan, mail, overriddenRules),
-  );
+  return recipients.map((recipient) => {
+    const plan = planScan(planBeforeScan(recipient), recipient.scan, mail, overriddenRules);
+    return planProof(plan, ruleSetFor(recipient.address), mail, recipient, overriddenRules);
+  });
 }
 
 function withMonitors(plan: RecipientPlan, { ruleSet, mail, recipient }: DelegateView): RecipientPlan {

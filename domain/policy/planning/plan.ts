@@ -133,6 +133,8 @@ export interface RecipientPlan {
   readonly keysApart?: readonly SignMethod[];
   /** The notifications and key generation that the rule requests. Absent if there are none. */
   readonly asks?: SideEffects;
+  /** The sender gets a proof of delivery for the recipient's own copy. */
+  readonly proof?: { readonly timeStamp?: TimeStampRequirement };
   /** A rule needs missing directory data (plan-uncertain.ts), so the message waits. `why` is the reason. */
   readonly inDoubt?: { readonly waitMs: number; readonly why: string };
   /** Set to the reason if the plan depends on a failed lookup (plan-failed-lookup.ts). The plan then applies only after a wait. */

@@ -12,6 +12,7 @@ import {
   isRecipientPass,
   isTerminalPass,
   recipientAction,
+  strictestProof,
 } from './rule-actions.ts';
 import { stricterEncrypt, stricterScan, usesSignIn, withStricterSignIn } from './stricter-actions.ts';
 
@@ -97,19 +98,23 @@ function missingActions(actions: readonly Action[], later: Rule): Action[] {
   });
 }
 
-/** Adds the virus scans and alerts of `rules`. They apply to the whole message, whichever pass has them. */
+/** Adds the virus scans, alerts and proofs of delivery of `rules`. They apply to the whole message, whichever pass has them. */
 function withChecks(passes: readonly Pass[], rules: readonly Rule[]): Pass[] {
   const allPasses = rules.flatMap((rule) => rule.passes);
   const scans = findActions(allPasses, 'scan');
+  const proof = strictestProof(findActions(allPasses, 'proof'));
   const alerted = findActions(passes, 'alert').flatMap(({ to }) => to);
   const added = [
     ...(findActions(passes, 'scan').length === 0 ? scans.slice(0, 1) : []),
+    ...(proof && findActions(passes, 'proof').length === 0 ? [proof] : []),
     ...findActions(allPasses, 'alert').filter(({ to }) => !to.every((address) => alerted.includes(address))),
   ];
+  const toStrictest = (action: Action): Action => {
+    if (action.do === 'proof') return proof ?? action;
+    return action.do === 'scan' ? scans.reduce(stricterScan, action) : action;
+  };
   return passes.map((pass, index) => ({
     ...pass,
-    actions: [...pass.actions, ...(index === 0 ? added : [])].map((action) =>
-      action.do === 'scan' ? scans.reduce(stricterScan, action) : action,
-    ),
+    actions: [...pass.actions, ...(index === 0 ? added : [])].map(toStrictest),
   }));
 }

@@ -9,6 +9,7 @@ import { compileDefinitions, type Definitions } from '../conditions/rule-set-def
 import type { MailFacts, RecipientFacts } from '../facts.ts';
 import { confidentialConditions, requestConditions } from './protection-requests.ts';
 import { isEnabled, type Rule } from './rule.ts';
+import { type ActionByName, findActions } from './rule-actions.ts';
 import { createRuleFilter } from './rule-filter.ts';
 import type { RuleSet } from './rule-set.ts';
 
@@ -40,6 +41,8 @@ export interface CompiledRuleSet {
   readonly testsRequests: boolean;
   /** Whether one of `rules` has the condition `protectedConversation`. */
   readonly testsConversation: boolean;
+  /** The `proof` actions of `rules`, by rule name. */
+  readonly proofActions: ReadonlyMap<string, readonly ActionByName<'proof'>[]>;
   /** Whether this author's encrypted messages start no protected conversation. */
   readonly isConversationException: (address: string) => boolean;
 }
@@ -70,6 +73,7 @@ export function compileRuleSet(source: RuleSet): CompiledRuleSet {
     rules,
     monitors,
     testsRequests: rules.some(({ requests }) => requests.length > 0),
+    proofActions: new Map(rules.map(({ rule }) => [rule.name, findActions(rule.passes, 'proof')])),
     isConversationException,
     testsConversation: rules.some(({ rule }) => testsConversation(rule)),
     testsContent: rules.some(({ searches }) => searches.length > 0),

@@ -5,7 +5,7 @@
  */
 
 import type { Pass } from '../actions.ts';
-import { isKeyCommand } from '../commands/key-commands.ts';
+import { BUILT_IN_COMMANDS } from '../commands/key-commands.ts';
 import type { MailFacts } from '../facts.ts';
 import { type Reason, reason } from '../reasons.ts';
 import { problemAt, type RuleSetProblem } from '../schema-problems.ts';
@@ -46,7 +46,7 @@ export function applyMeetingSetting(
   const removed = form === 'signed' ? ['encrypt'] : ['encrypt', 'sign'];
   const actions = pass.actions.filter((action) => !removed.includes(action.do));
   if (actions.length === pass.actions.length) return pass;
-  if ([...commands].some((word) => !isKeyCommand(word))) {
+  if ([...commands].some((word) => !BUILT_IN_COMMANDS.includes(word))) {
     reasons.push(reason('step.meetingCommand'));
     return pass;
   }

@@ -26,3 +26,11 @@ export const recipientAction = <Name extends Action['do']>(
   { passes }: Rule,
   name: Name,
 ): ActionByName<Name> | undefined => findActions(passes.filter(isRecipientPass), name)[0];
+
+/** The action with the strictest demand for a timestamp. */
+export const strictestProof = (
+  actions: readonly ActionByName<'proof'>[],
+): ActionByName<'proof'> | undefined =>
+  actions.find(({ timeStamp }) => timeStamp === 'required') ??
+  actions.find(({ timeStamp }) => timeStamp !== undefined) ??
+  actions[0];

@@ -44,6 +44,8 @@ const CONTENT_POLICY_SCHEMA = 7;
 const AUTOMATIC_MESSAGES_SCHEMA = 8;
 /** The schema version that added `knownPictures`. */
 const KNOWN_PICTURES_SCHEMA = 8;
+/** The schema version that added the `proof` action. */
+const PROOF_SCHEMA = 8;
 const SCHEMA_2_ACTIONS: ReadonlySet<string> = new Set([
   'attachKeys',
   'forward',
@@ -143,6 +145,7 @@ function ruleSchemaVersion({ when, passes }: Rule): number {
       ? CONTENT_POLICY_SCHEMA
       : 1,
     hasSignIn ? SIGN_IN_SCHEMA : 1,
+    actions.some((action) => action.do === 'proof') ? PROOF_SCHEMA : 1,
     actions.some((action) => 'onlyIfTrusted' in action || 'removeSignature' in action)
       ? AUTOMATIC_MESSAGES_SCHEMA
       : 1,

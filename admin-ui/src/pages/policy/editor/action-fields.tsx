@@ -82,6 +82,8 @@ export function ActionFields({ action, onChange }: ActionProps) {
           <KeyKinds value={action.kinds} onChange={(kinds) => onChange({ ...action, kinds })} />
         </Group>
       );
+    case 'proof':
+      return <TimeStampField action={action} onChange={onChange} />;
     case 'alert':
       return <AddressesField value={action.to} onChange={(to) => onChange({ ...action, to })} />;
     case 'forward':
@@ -155,17 +157,21 @@ function SignFields({ action, onChange }: ActionProps<'sign'>) {
         value={action.onlyIfTrusted ? 'trusted' : 'everyone'}
         onChange={(choice) => onChange(withOptional(action, 'onlyIfTrusted', choice === 'trusted' || ''))}
       />
-      {action.method !== 'openpgp' && (
-        <OptionSelect
-          name="timeStamp"
-          topic="timeStampDemand"
-          unset="none"
-          options={['', 'if-possible', 'required']}
-          value={action.timeStamp ?? ''}
-          onChange={(requirement) => onChange(withOptional(action, 'timeStamp', requirement))}
-        />
-      )}
+      {action.method !== 'openpgp' && <TimeStampField action={action} onChange={onChange} />}
     </Group>
+  );
+}
+
+function TimeStampField({ action, onChange }: ActionProps<'sign' | 'proof'>) {
+  return (
+    <OptionSelect
+      name="timeStamp"
+      topic="timeStampDemand"
+      unset="none"
+      options={['', 'if-possible', 'required']}
+      value={action.timeStamp ?? ''}
+      onChange={(requirement) => onChange(withOptional(action, 'timeStamp', requirement))}
+    />
   );
 }
 

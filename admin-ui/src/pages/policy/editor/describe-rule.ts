@@ -210,6 +210,8 @@ function describeParameters(action: Action, t: TFunction): (string | false | und
         t(`scanRule.unscannable.${action.unscannable}`),
         action.spam && t(`scanRule.spam.${action.spam}`),
       ];
+    case 'proof':
+      return [action.timeStamp && t(`timeStampDemand.${action.timeStamp}`)];
     case 'route':
       return [action.via];
     case 'alert':

@@ -101,6 +101,7 @@ const DEFAULT_ACTIONS: { readonly [Kind in Action['do']]: Extract<Action, { do: 
   forward: { do: 'forward', to: [], instead: false },
   makeKeys: { do: 'makeKeys', for: 'sender', kinds: ['smime', 'openpgp'] },
   acknowledge: { do: 'acknowledge' },
+  proof: { do: 'proof' },
   alert: { do: 'alert', to: [] },
 };
 
@@ -123,6 +124,7 @@ const HEADINGS: Readonly<Record<Action['do'], string>> = {
   attachKeys: 'keys',
   makeKeys: 'keys',
   acknowledge: 'notifications',
+  proof: 'notifications',
   alert: 'notifications',
 };
 const SECTIONS = [...Map.groupBy(Object.keys(HEADINGS) as Action['do'][], (name) => HEADINGS[name])];
