@@ -25,6 +25,8 @@ export interface CopyGroup {
   readonly isExtraCopy?: true;
   /** The link that replaces the attachments in `version`. */
   readonly filesLink?: string;
+  /** The sealed evidence for the proof that the copy was opened in webmail: complete, and then in a shorter form. */
+  readonly openingEvidence?: readonly string[];
   /** The Autocrypt-Gossip fields, which go inside the OpenPGP encryption. */
   readonly gossipFields?: readonly Uint8Array[];
 }

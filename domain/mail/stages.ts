@@ -90,6 +90,8 @@ export interface OutgoingMail {
   readonly chunks: Iterable<Uint8Array>;
   /** The IDs of the certificates or OpenPGP keys that it is encrypted to. */
   readonly encryptedTo?: readonly string[];
+  /** The sealed evidence for the proofs of delivery to these addresses. */
+  readonly proof?: { readonly evidence: string; readonly recipients: readonly string[] };
   /** Set if the message goes to a webmail mailbox. `chunks` can then be iterated repeatedly. */
   readonly mailbox?: MailboxCopy;
   /** This message announces the mailbox copy with this index, and is sent once a server has stored that copy. */

@@ -18,7 +18,6 @@ import {
   textField,
 } from '#domain/formats/mime/header.ts';
 import { entityChunks } from '#domain/formats/mime/split-header.ts';
-import { utf8Bytes } from '#domain/formats/mime/text.ts';
 import { buildNoticeBody } from '#domain/partners/notices/notice-body.ts';
 import type { Letterhead, Notice } from '#domain/partners/notices/notice-content.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
@@ -39,8 +38,14 @@ export interface NoticeInput extends Notice {
   readonly original?: Header | null;
   /** A token by which the gateway recognises its own notice. */
   readonly mark?: string;
-  /** An attachment. The name must be ASCII without quotes. */
-  readonly csv?: { readonly name: string; readonly text: string } | undefined;
+  readonly files?: readonly NoticeFile[] | undefined;
+}
+
+export interface NoticeFile {
+  /** ASCII without quotes. */
+  readonly name: string;
+  readonly type: string;
+  readonly content: Uint8Array;
 }
 
 /** Throws `HeaderFieldRefused` when a field holds a line break or a control character. */
@@ -59,14 +64,17 @@ export function buildNotice(input: NoticeInput): Uint8Array[] {
     ...(input.mark === undefined ? [] : [structuredField(NOTICE_HEADER, input.mark)]),
     structuredField('MIME-Version', '1.0'),
   ]);
-  if (!input.csv) return [...toEntity(fields)];
-  const fileFields = Buffer.concat([
-    structuredField('Content-Type', 'text/csv; charset=utf-8'),
-    structuredField('Content-Disposition', `attachment; filename="${input.csv.name}"`),
+  if (!input.files) return [...toEntity(fields)];
+  return [...multipart(fields, 'multipart/mixed', BOUNDARY, [toEntity(), ...input.files.map(toAttachment)])];
+}
+
+function toAttachment({ name, type, content }: NoticeFile): Iterable<Uint8Array> {
+  const fields = Buffer.concat([
+    structuredField('Content-Type', type),
+    structuredField('Content-Disposition', `attachment; filename="${name}"`),
     structuredField('Content-Transfer-Encoding', 'base64'),
   ]);
-  const file = entityChunks(fileFields, encodeBase64([utf8Bytes(input.csv.text)]));
-  return [...multipart(fields, 'multipart/mixed', BOUNDARY, [toEntity(), file])];
+  return entityChunks(fields, encodeBase64([content]));
 }
 
 /** Whether an automatic reply is allowed (RFC 3834 §2): not to automatic messages, list mail or bounces. */

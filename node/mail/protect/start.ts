@@ -95,6 +95,7 @@ import { followLog } from './offline/start-offline.ts';
 import { watchGateways } from './offline/watch-gateways.ts';
 import type { Fact } from './outbox/outbox.ts';
 import type { PipelineSettings, SpooledJob } from './pipeline/contracts/ports.ts';
+import { issueProofsJob } from './proofs/issue-proofs.ts';
 import { createProtectPool } from './protect-pool.ts';
 import { createPreviewGate } from './quarantine/preview-gate.ts';
 import { serveQuarantine } from './quarantine/quarantine-server.ts';
@@ -197,6 +198,11 @@ export const start: StartProcess = async (context) => {
     expiryNoticesJob(deps),
     pruneConversationsJob(deps),
     shutdown.add(signReportsJob(deps)),
+    issueProofsJob({
+      ...deps,
+      write: createSystemMailWriter(deps),
+      onIssued: pipeline.finisher.onProofsIssued,
+    }),
     tlsFallbackJob(deps),
     ...(settings.send.tlsReports ? [tlsReportsJob({ ...deps, write: createSystemMailWriter(deps) })] : []),
   ]);
@@ -279,6 +285,7 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
   const journal = shutdown.add(openJournal(layout.trace, 'protect', { onError }));
   const deliveries = shutdown.add(createDeliveriesClient(layout));
   const write = createSystemMailWriter({ layout, systemQueue, journal, hostname, nowMs, signSystemMail });
+  const validator = createCertificateValidator(models, validate, nowMs, untrustedCas.recordUntrusted);
   return {
     settings,
     layout,
@@ -310,7 +317,8 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
     signSystemMail,
     journal,
     sms: createSmsSender({ models, directory, keys, fetch, write, journal, layout, node, nowMs, log }),
-    validator: createCertificateValidator(models, validate, nowMs, untrustedCas.recordUntrusted),
+    validator,
+    timeStamp: createTimeStampProvider({ models, fetch, keys, validator, nowMs, log }),
     search: withDomainKeyDiscovery(search, { models, feed, ledger, fetch, node, nowMs }),
     directory,
     loadPastState: createPastStateLoader({
@@ -362,7 +370,6 @@ function buildRequestHandler(deps: Deps, shutdown: ShutdownStack): CallMain {
     phoneNumber: (request) => storeNumber(deps, request),
     uploadLinks: (request) => issueUploadLinks(linkPorts, request),
     importFoundKeys: createFoundKeyImporter(deps),
-    timeStamp: createTimeStampProvider(deps),
     readDocuments: deps.documents.read,
     lookUpTls: createTlsLookup(deps),
     challenges: createChallengeHandler({ ...deps, waitForModels: () => catchUp(deps) }),

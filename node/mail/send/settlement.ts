@@ -27,6 +27,7 @@ import {
 } from './attempts/attempt.ts';
 import { createAttemptCheckpointer } from './attempts/attempt-checkpoints.ts';
 import { type FollowUpPorts, queueFollowUps } from './attempts/follow-up.ts';
+import { type ProofPorts, requestProofs } from './attempts/request-proofs.ts';
 import { planNextStep } from './attempts/retry-schedule.ts';
 import { type FallbackPorts, fallBack } from './attempts/tls-fallback.ts';
 import type { Connection } from './connections/connection.ts';
@@ -45,7 +46,7 @@ const CONTENT_VERDICT =
   /\b(?:GTUBE|unsolicited|junk|spoof\w*|forged|DKIM|policy reasons|(?:content|command) rejected|administrative prohibition)\b/i;
 const ADDRESS_OR_HOST = /\S*@\S*|[\w-]+(?:\.[\w-]+)+/g;
 
-export interface SettlementPorts extends FollowUpPorts, FallbackPorts {
+export interface SettlementPorts extends FollowUpPorts, FallbackPorts, ProofPorts {
   readonly journal: StateJournal;
   readonly enqueueReport: EnqueueReport;
   readonly trace: SendTrace;
@@ -197,6 +198,8 @@ export function createSettlement(ports: SettlementPorts): Settlement {
     trace(attempt, 'delivered', addressesAt(attempt, accepted), acceptedResults[0]?.text ?? '', connection);
     if (connection && !connection.capabilities.dsn)
       await queueReport(attempt, 'relayed', accepted, acceptedResults, `r${reportSerial(accepted)}`);
+    if (connection && attempt.header.proof)
+      await requestProofs(ports, attempt, accepted, acceptedResults, connection);
     recordResults(attempt, accepted, acceptedResults);
     const { queueId, then: followUps } = attempt.header;
     const spoolId = toSpoolId(queueId);

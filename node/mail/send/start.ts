@@ -27,6 +27,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { createLetterheadReader } from '#node/storage/queue/letterhead-file.ts';
+import { sealProofRequest, storeProofRequest } from '#node/storage/queue/proof-requests.ts';
 import { parseQueueFileName, queueFileName } from '#node/storage/queue/queue-header.ts';
 import { createQueueWriter } from '#node/storage/queue/queue-writer.ts';
 import { withReportsSigned } from '#node/storage/queue/reports-to-sign.ts';
@@ -126,6 +127,11 @@ export async function startSending(
       createLetterheadReader(layout.queueLetterheads),
     ),
     requestFallback: (request) => requestFallback(layout, request),
+    async storeProofRequest(id, request) {
+      const sealed = sealProofRequest(layout, request);
+      await storeProofRequest(layout, id, sealed);
+      return sealed;
+    },
     fallbackAfterMs: send.tlsFallbackAfterMs,
     getRetryPolicy: createRetryPolicyLookup(send),
     delayNoticeAfterMs: send.delayNoticeAfterMs,

@@ -4,6 +4,8 @@
  * See RFC 5321 §4.2.1 (first digit), RFC 3463 (enhanced codes) and RFC 2034 §4 (their classes must agree).
  */
 
+import type { ContentDigest } from '#domain/mail/delivery-proof.ts';
+
 export interface DeliveryResult {
   readonly outcome: 'accepted' | 'refused' | 'deferred';
   /** RFC 3463, e.g. `5.1.1`. */
@@ -22,6 +24,8 @@ export interface DeliveryResult {
   readonly unattributedBy?: string;
   /** The host at which the gateway could not authenticate. */
   readonly authFailedAt?: string;
+  /** The message as it was transmitted, if its sender gets a proof of delivery. */
+  readonly handedOver?: ContentDigest;
 }
 
 const TEXT_CHARS_MAX = 512; // The maximum reply line length (RFC 5321 §4.5.3.1.5).

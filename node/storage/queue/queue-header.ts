@@ -62,6 +62,8 @@ export interface QueueHeader {
   readonly cloud?: QueuedForCloud;
   /** Set if the message is for a mailbox on a webmail server. */
   readonly webmail?: QueuedForWebmail;
+  /** Set if the sender gets proofs of delivery. */
+  readonly proof?: QueuedProof | undefined;
   /** Messages to queue once this one is accepted. They are queued only once, whichever copy is accepted. */
   readonly then?: readonly FollowUpMessage[];
 }
@@ -74,6 +76,15 @@ export interface QueuedForWebmail {
   readonly headerBytes: number;
   /** The queue ids of the same message for other webmail servers. */
   readonly beside?: readonly string[];
+}
+
+interface QueuedProof {
+  /** Begins the ids of its requests (proof-requests.ts). The copies for all webmail servers share it. */
+  readonly id: string;
+  /** Sealed to `protect`. */
+  readonly evidence: string;
+  /** The addresses whose delivery is to be proved. */
+  readonly recipients: readonly string[];
 }
 
 export interface FollowUpMessage {

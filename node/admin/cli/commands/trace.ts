@@ -368,6 +368,8 @@ const STEPS: Readonly<Record<Trace['timeline'][number]['what'], string>> = {
   'mailbox-withdrawn': 'access withdrawn after it was read',
   'mailbox-expiry-set': 'expiry changed',
   'mailbox-was-gone': 'not recalled: already deleted',
+  'proof-issued': 'proof of delivery issued',
+  'proof-deferred': 'proof of delivery deferred',
 };
 
 /** `2026-12-20 09:00:01  +1.2 s  delivered: mx.partner.example 250 Ok  (bob@partner.example)` */

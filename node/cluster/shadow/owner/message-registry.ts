@@ -170,8 +170,12 @@ export class MessageRegistry {
       case 'reported':
         message.queued.add(notification.queueId);
         message.reportQueueIds.add(notification.queueId);
-        if (!notification.bounced) return 'unchanged';
-        this.addProgress({ spoolId, recipients: [], left: bouncedMarkers(notification.bounced) });
+        if (!notification.bounced && !notification.markers) return 'unchanged';
+        this.addProgress({
+          spoolId,
+          recipients: [],
+          left: [...bouncedMarkers(notification.bounced ?? []), ...(notification.markers ?? [])],
+        });
         break;
       case 'delivered':
         for (const address of notification.to) message.delivered.add(`${notification.queueId} ${address}`);

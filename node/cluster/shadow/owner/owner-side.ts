@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { listProofRequests, removeProofRequest } from '#node/storage/queue/proof-requests.ts';
 import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { parseQueueFileName } from '#node/storage/queue/queue-header.ts';
 import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
@@ -289,7 +290,7 @@ async function queryAdopted(
 }
 
 /**
- * Removes the local originals, quarantined parts and queue entries of messages that other gateways took over.
+ * Removes the local originals, quarantined parts, proof requests and queue entries of messages that other gateways took over.
  *
  * Queue entries are removed by a command to `send`, because only it knows which are being delivered.
  */
@@ -299,6 +300,8 @@ function dropMessages(layout: Layout, ids: ReadonlySet<string>, actor: string, n
       if (ids.has(extractSpoolId(name) ?? '')) rmSync(join(folder, name), { force: true });
     }
   }
+  for (const id of listProofRequests(layout))
+    if (ids.has(extractSpoolId(id) ?? '')) removeProofRequest(layout, id);
   for (const name of listFileNames(layout.queueReady)) {
     const queueId = parseQueueFileName(name);
     if (queueId === null || !ids.has(extractSpoolId(name) ?? '')) continue;

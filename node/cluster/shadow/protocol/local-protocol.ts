@@ -65,8 +65,10 @@ export type ProgressNotification =
       readonly spoolId: string;
       readonly queueId: string;
       readonly bounced?: readonly string[];
+      /** For a proof of delivery: the sealed request, for the holder (progress.ts). */
+      readonly markers?: readonly string[];
     }
-  /** From `send`: this entry has left the queue. */
+  /** From `send`: this entry has left the queue. From `protect`: these proofs of delivery have been issued. */
   | { readonly type: 'dequeued'; readonly spoolId: string; readonly queueId: string };
 
 /** For `send` and `protect`. */

@@ -11,6 +11,8 @@ import type { Progress } from './shadow-protocol.ts';
 const OUTCOME = 'outcome ';
 /** Followed by the queue ids of a run's notices, separated by commas, a space, and the encrypted notices. */
 const NOTICES = 'notices ';
+/** Followed by the id of a request for proofs of delivery, a space, and the sealed request. */
+const PROOF = 'proof ';
 /** Followed by an address that is still pending. */
 const WAITING = 'waiting ';
 /** Followed by an address for which an operator has bounced the message. */
@@ -49,15 +51,28 @@ export const noticesMarker = (queueIds: readonly string[], sealed: string): stri
 export const extractNotices = (entries: Iterable<string>): string[] =>
   markerValues(entries, NOTICES).map((value) => value.slice(value.indexOf(' ') + 1));
 
+export const proofMarker = (id: string, sealed: string): string => `${PROOF}${id} ${sealed}`;
+
+/** The requests whose proofs have not been issued. */
+export const extractProofRequests = (entries: ReadonlySet<string>): { id: string; sealed: string }[] =>
+  markerValues(entries, PROOF).flatMap((value) => {
+    const [id = '', sealed = ''] = value.split(' ');
+    return entries.has(id) ? [] : [{ id, sealed }];
+  });
+
+const findNoticeMarker = (entry: string): string | undefined =>
+  [NOTICES, PROOF].find((marker) => entry.startsWith(marker));
+
 function areNoticesSent(entry: string, entries: ReadonlySet<string>): boolean {
-  if (!entry.startsWith(NOTICES)) return false;
-  const queueIds = entry.slice(NOTICES.length, entry.indexOf(' ', NOTICES.length)).split(',');
+  const marker = findNoticeMarker(entry);
+  if (marker === undefined) return false;
+  const queueIds = entry.slice(marker.length, entry.indexOf(' ', marker.length)).split(',');
   return queueIds.every((queueId) => entries.has(queueId));
 }
 
-/** Grows with the progress. Notices are not counted, because they are removed once they have been sent. */
+/** Grows with the progress. Notices and proofs are not counted, because they are removed once they have been sent. */
 export const progressCount = ({ recipients, left }: Progress): number =>
-  recipients.length + left.filter((entry) => !entry.startsWith(NOTICES)).length;
+  recipients.length + left.filter((entry) => !findNoticeMarker(entry)).length;
 
 /** Without the markers that describe the present state of the queue and the quarantine. */
 export const withoutStateMarkers = (progress: Progress): Progress => ({

@@ -2,7 +2,7 @@
 
 import { getDomain } from '#domain/formats/address/address.ts';
 import { parseHeader } from '#domain/formats/mime/header.ts';
-import { buildNotice, reportDomain } from '#domain/mail/notices/notice.ts';
+import { buildNotice, type NoticeFile, reportDomain } from '#domain/mail/notices/notice.ts';
 import { type Letterhead, type Notice, toSafeDisplayName } from '#domain/partners/notices/notice-content.ts';
 import { findNoticeSigning, type NoticeSigning } from '#domain/policy/planning/notice-signing.ts';
 import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
@@ -33,7 +33,7 @@ export interface NoticeRequest
   readonly traceFields?: Pick<TracedNotice, 'purpose'> & Partial<TracedNotice>;
   /** Replaces the saved letterhead, to test a draft. */
   readonly letterhead?: Letterhead;
-  readonly csv?: { readonly name: string; readonly text: string } | undefined;
+  readonly files?: readonly NoticeFile[] | undefined;
 }
 
 export interface NoticePorts {
@@ -113,7 +113,7 @@ export async function sendInternalNotice(
     spoolId: `${node}.0.endings`,
     kind,
     to,
-    csv,
+    files: csv && [{ name: csv.name, type: 'text/csv; charset=utf-8', content: Buffer.from(csv.text) }],
     language: getAddressLanguage(models, to),
     content: { subject, text: lines.join('\n') },
   });

@@ -59,6 +59,7 @@ import { reconstructDecisions } from './handover/at-acceptance.ts';
 import { describeOutcome, filterUnfinishedOutcomes, type Outcome, type Run } from './handover/outcome.ts';
 import { withRestoredHolds } from './handover/queue-holds.ts';
 import { queueUnsentNotices } from './handover/queue-notices.ts';
+import { restoreProofRequests } from './handover/restore-proofs.ts';
 import { createResumePorts, listReaderAddresses, resumeRun } from './handover/resume.ts';
 import { openOutcomes, openSpoolFile, sealNotices, sealOutcome } from './handover/sealed-outcome.ts';
 import { listUnsentSystemMail } from './handover/system-mail.ts';
@@ -234,7 +235,11 @@ async function processAdopted(
     results.push(await processMessage({ header: undecided, octets }, context));
   for (const enqueue of prepared) results.push(await enqueue());
   const bounce = await bounceManually({ header: bounced, octets }, { text: '' }, ports);
-  const reports = [...(bounce.reports ?? []), ...(await queueUnsentNotices(header, ports))];
+  const reports = [
+    ...(bounce.reports ?? []),
+    ...(await queueUnsentNotices(header, ports)),
+    ...(await restoreProofRequests(ports)),
+  ];
   const result = combineResults([...results, withoutDecision({ ...bounce, reports })]);
   return {
     ...result,

@@ -17,7 +17,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { FileRecycler } from '#node/storage/spool/spare-files.ts';
-import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
+import { SPOOL_FILE_SUFFIX, toSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 
 export interface MessageFinisher {
@@ -29,6 +29,8 @@ export interface MessageFinisher {
   ): Promise<void>;
   /** For a report about a message that is still waiting. The message is not done before the report has left. */
   onReportQueued(spoolId: string, queueId: string): void;
+  /** For a request for proofs of delivery, which the message has waited for. */
+  onProofsIssued(requestId: string): void;
   isReplicated(): boolean;
   close(): Promise<void>;
 }
@@ -53,6 +55,7 @@ export function createMessageFinisher(layout: Layout, recycler: FileRecycler, lo
   return {
     isReplicated,
     onReportQueued: (spoolId, queueId) => progress.notify({ type: 'reported', spoolId, queueId }),
+    onProofsIssued: (queueId) => progress.notify({ type: 'dequeued', spoolId: toSpoolId(queueId), queueId }),
     async finish(job, { recipients, reports }, markers) {
       const keepsOriginal = isReplicated();
       await (keepsOriginal ? retainOriginal(job) : recycler.recycle(job.path));

@@ -32,11 +32,12 @@ import {
   type SenderPorts,
   wantsReceipt,
 } from './notify-sender.ts';
+import { type OpeningPorts, requestOpeningProof } from './request-opening-proof.ts';
 
 /** `account` is null for the mailbox of a PDF, or one that this gateway does not know yet. */
 export type NotificationHandler = (note: Note, account: WebmailAccount | null) => Promise<void>;
 
-interface Ports extends ReceiptPorts {
+interface Ports extends ReceiptPorts, Pick<OpeningPorts, 'layout'> {
   readonly journal: Pick<Journal, 'write'>;
   readonly keys: ReceiptPorts['keys'] & Pick<KeysPort, 'openSealedKey'>;
 }
@@ -47,6 +48,7 @@ export function createNotificationHandler(ports: Ports): NotificationHandler {
   return async (note, account) => {
     if (note.note === 'recalled' || note.note === 'access-changed') return applyResult(ports, note);
     const metadata = 'item' in note ? await openMetadata(note, (box) => keys.openSealedKey({ box })) : null;
+    if (note.note === 'read' && metadata) await requestOpeningProof(ports, note, metadata, account);
     if ('item' in note && metadata?.pdf) return applyToPdfCopy(ports, note, metadata, metadata.pdf);
     if (!account) throw Object.assign(new Error('unknown mailbox'), { code: 'not-known-here' });
     const { address } = account;

@@ -3,7 +3,11 @@
  *
  * Each transaction is settled before the next starts, so a later failure never causes a duplicate delivery.
  */
+import { createHash } from 'node:crypto';
+import type { Readable } from 'node:stream';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
+import type { ContentDigest } from '#domain/mail/delivery-proof.ts';
 import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { TransactionResult } from '#node/mail/smtp-client/transaction.ts';
 import {
@@ -100,8 +104,29 @@ async function transmitBatch(
   if ('outcome' in transmission)
     return { results: expandToBatch(repeatForEach(sendable, transmission)), termination: 'replied' };
   const sizeBytes = message.contentSize(transmission);
+  const { proof, webmail } = message.header;
+  const handedOver = proof && !webmail ? await digestContent(message.content(transmission)) : null;
   const delivered = await connection.deliver(transmission, message.content(transmission), sizeBytes);
-  return { results: expandToBatch(delivered.results), termination: delivered.termination };
+  const results = handedOver
+    ? delivered.results.map((result) => ({ ...result, handedOver }))
+    : delivered.results;
+  return { results: expandToBatch(results), termination: delivered.termination };
+}
+
+/** Returns null if the content cannot be read, which the transmission then reports. */
+async function digestContent(content: Buffer | Readable): Promise<ContentDigest | null> {
+  const hash = createHash('sha256');
+  let sizeBytes = 0;
+  try {
+    for await (const chunk of Buffer.isBuffer(content) ? [content] : content) {
+      hash.update(chunk);
+      sizeBytes += chunk.length;
+      await yieldToEventLoop();
+    }
+  } catch {
+    return null;
+  }
+  return { sha256: hash.digest('hex'), sizeBytes };
 }
 
 /** Returns null if the queue file turns out to be damaged. */

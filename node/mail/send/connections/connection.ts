@@ -53,7 +53,15 @@ export interface ConnectionSettings {
   readonly getAccessToken: AccessTokenSource;
 }
 
+interface NextHopServer {
+  readonly name: string;
+  readonly address: string;
+  /** The domain in whose DNS the server was found; null if a route names it, or may have. */
+  readonly mxOf: string | null;
+}
+
 export interface Connection {
+  readonly server: NextHopServer;
   /** For the trace: `mx.example.org[192.0.2.1]:25`. */
   readonly nextHop: string;
   /** For example `TLSv1.3 TLS_AES_256_GCM_SHA384`; null if unencrypted. */
@@ -126,7 +134,7 @@ export async function openConnection(
     const isFallback =
       spec.tls !== 'none' && describeTls(session) === null && session.getExtension('STARTTLS') !== null;
     const authenticatedBy = getPeerAuthentication(dialled.requirement, level);
-    const connection = wrapSession(session, dialled, authenticatedBy, timeouts, isFallback);
+    const connection = wrapSession(session, dialled, spec, authenticatedBy, timeouts, isFallback);
     return spec.requiredTlsLevel
       ? Object.assign(connection, { evidence: describeCertificate(session, dialled.requirement) })
       : connection;
@@ -217,6 +225,7 @@ function deferIfTlsRequired(result: DeliveryResult): DeliveryResult {
 function wrapSession(
   session: SmtpSession,
   dialled: DialedConnection,
+  { target, fallbackHops }: DestinationSpec,
   authenticatedBy: PeerAuthentication | null,
   limits: CommandTimeouts,
   isFallback: boolean,
@@ -230,7 +239,9 @@ function wrapSession(
   };
   watchForShutdown();
   const offers = (extension: string): boolean => session.getExtension(extension) !== null;
+  const mxOf = target.kind === 'mx' && fallbackHops === undefined ? target.domain : null;
   return {
+    server: { name: dialled.hostname, address: dialled.address, mxOf },
     nextHop: formatNextHop(dialled),
     tls: describeTls(session),
     proof: describeTls(session) === null ? null : authenticatedBy,

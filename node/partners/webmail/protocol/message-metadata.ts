@@ -5,6 +5,7 @@
 
 import { z } from 'zod';
 import { sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { SEALED_METADATA } from './delivery.ts';
 import { LINK_TOKEN } from './message-link.ts';
 
 const metadataSchema = z.object({
@@ -33,6 +34,8 @@ const metadataSchema = z.object({
   pdf: z.object({ recipient: z.string(), item: z.string(), holdsFiles: z.boolean() }).optional(),
   /** The read receipt: `asked` if the message requested one, `never` if none may be sent. */
   receipt: z.enum(['asked', 'by-policy', 'never']),
+  /** The sealed evidence, if the sender gets a proof that the message was opened. */
+  evidence: z.string().optional(),
 });
 
 export type MessageMetadata = z.infer<typeof metadataSchema>;
@@ -40,15 +43,21 @@ export type MessageMetadata = z.infer<typeof metadataSchema>;
 const SUBJECT_CHARS_MAX = 100; // The beginning is enough for the sender to identify the message.
 const MESSAGE_ID_CHARS_MAX = 500;
 
-/** `publicKey` is the gateways' raw X25519 key. */
-export function sealMetadata(metadata: MessageMetadata, publicKey: Uint8Array): string {
+/** `publicKey` is the gateways' raw X25519 key. It includes the first of `evidenceForms` that a server has room for. */
+export function sealMetadata(
+  metadata: MessageMetadata,
+  publicKey: Uint8Array,
+  evidenceForms: readonly string[] = [],
+): string {
   const { subject, messageId } = metadata;
   const truncated = {
     ...metadata,
     subject: subject.slice(0, SUBJECT_CHARS_MAX).toWellFormed(),
     messageId: messageId.length <= MESSAGE_ID_CHARS_MAX ? messageId : '',
   };
-  return sealToPublicKey(publicKey, Buffer.from(JSON.stringify(truncated))).toString('base64url');
+  const seal = (evidence?: string): string =>
+    sealToPublicKey(publicKey, Buffer.from(JSON.stringify({ ...truncated, evidence }))).toString('base64url');
+  return evidenceForms.map(seal).find((sealed) => SEALED_METADATA.test(sealed)) ?? seal();
 }
 
 /** Returns null if the metadata is absent or belongs to another message. Rejects if `keys` is unavailable. */

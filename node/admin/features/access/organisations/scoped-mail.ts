@@ -82,7 +82,7 @@ const scopedTraceView = (scope: Scope): TraceView => ({
 
 /** Returns null if no part of the message belongs to the organisation. */
 function findVisibleParts(parts: MessageRecords, scope: Scope): MessageRecords | null {
-  const { received, decided, sent, acts: actions, holds, mailbox, notice, notices } = parts;
+  const { received, decided, sent, acts: actions, holds, mailbox, proofs, notice, notices } = parts;
   if (notice) return scope.has(notice.sender) ? parts : null;
   const sender = received?.sender ?? null;
   const isSenderInScope = received?.zone === 'inside' && sender !== null && scope.has(sender);
@@ -116,6 +116,7 @@ function findVisibleParts(parts: MessageRecords, scope: Scope): MessageRecords |
     acts: actions?.filter(({ recipients }) => recipients.every((address) => addresses.has(address))),
     holds: holds?.filter(({ recipient }) => addresses.has(recipient)),
     mailbox: mailbox?.filter(({ recipient }) => addresses.has(recipient) || destinations.has(recipient)),
+    proofs: proofs?.filter(({ recipient }) => addresses.has(recipient)),
     notices: notices?.filter((entry) => scope.has(entry.notice.sender)),
   };
 }

@@ -18,8 +18,8 @@ export interface TimelineEntry {
   readonly afterMs: number;
   /**
    * `received`; the pipeline's result for these recipients (`queued` means ready for delivery); a server reply or
-   * operator action in the queue (`attempt-`); an operator action in quarantine (`act-`); or a webmail event
-   * (`mailbox-`).
+   * operator action in the queue (`attempt-`); an operator action in quarantine (`act-`); a webmail event
+   * (`mailbox-`); or a proof of delivery (`proof-`).
    */
   readonly what:
     | 'received'
@@ -27,7 +27,9 @@ export interface TimelineEntry {
     | Exclude<RecipientTrace['end'], 'delivered'>
     | `attempt-${DeliveryAttempt['outcome']}`
     | `act-${QuarantineActionTrace['act']}`
-    | `mailbox-${Exclude<MailboxEvent['act'], 'announced'>}`;
+    | `mailbox-${Exclude<MailboxEvent['act'], 'announced'>}`
+    | 'proof-issued'
+    | 'proof-deferred';
   readonly recipients: readonly string[];
   /** The next hop. */
   readonly host: string;
@@ -47,7 +49,7 @@ type TimelineEvent = Omit<TimelineEntry, 'afterMs'>;
 const EMPTY_FIELDS = { host: '', answer: '', by: '', reason: '' };
 
 export function buildTimeline(parts: MessageRecords): TimelineEntry[] {
-  const { received, decided, sent, acts: actions = [], holds = [], mailbox = [] } = parts;
+  const { received, decided, sent, acts: actions = [], holds = [], mailbox = [], proofs = [] } = parts;
   const events: TimelineEvent[] = [];
   if (received) {
     const { atMs, recipients, peer } = received;
@@ -70,6 +72,9 @@ export function buildTimeline(parts: MessageRecords): TimelineEntry[] {
   }
   for (const { atMs, act, recipient } of mailbox) {
     events.push({ ...EMPTY_FIELDS, atMs, what: `mailbox-${act}`, recipients: [recipient] });
+  }
+  for (const { atMs, act, recipient, reason = '' } of proofs) {
+    events.push({ ...EMPTY_FIELDS, atMs, what: `proof-${act}`, recipients: [recipient], answer: reason });
   }
   for (const { record, notice } of attemptRecords(parts)) {
     const { atMs, recipients, nextHop: host, reply, by = '', reason = '' } = record;

@@ -37,6 +37,7 @@ export function withRecords(parts: MessageRecords, records: readonly TraceRecord
     acts: records.flatMap(({ source, record }) => (source === 'web' ? [record] : [])),
     looks: records.flatMap(({ source, record }) => (source === 'replay' ? [record] : [])),
     mailbox: records.flatMap(({ source, record }) => (source === 'mailbox' ? [record] : [])),
+    proofs: records.flatMap(({ source, record }) => (source === 'proof' ? [record] : [])),
   });
 }
 
@@ -123,6 +124,10 @@ function withLists(parts: MessageRecords, additions: Lists): MessageRecords {
   );
   const holds = trimQuarantineRecords(concat((lists) => lists.holds));
   const mailbox = uniqueMailboxEvents(concat((lists) => lists.mailbox));
+  const proofs = sortedUnique(
+    concat((lists) => lists.proofs),
+    ({ act, recipient, atMs }) => `${act} ${recipient} ${act === 'issued' ? atMs : ''}`,
+  );
   const notices = mergeNotices(concat((lists) => lists.notices));
   return {
     received: parts.received,
@@ -131,6 +136,7 @@ function withLists(parts: MessageRecords, additions: Lists): MessageRecords {
     ...(actions.length > 0 && { acts: actions }),
     ...(holds.length > 0 && { holds }),
     ...(mailbox.length > 0 && { mailbox }),
+    ...(proofs.length > 0 && { proofs }),
     ...(parts.notice && { notice: parts.notice }),
     ...(notices.length > 0 && { notices }),
     ...(parts.dependants && { dependants: parts.dependants }),

@@ -142,6 +142,16 @@ const mailboxSchema = z.looseObject({
 });
 export type MailboxRecord = z.infer<typeof mailboxSchema>;
 
+/** From `protect`: a proof of delivery, or why it has to wait (node/mail/protect/proofs/issue-proofs.ts). */
+const proofSchema = z.looseObject({
+  event: z.literal('proof'),
+  act: z.enum(['issued', 'deferred']),
+  atMs: z.number(),
+  spoolId: z.string(),
+  recipient: z.string(),
+  reason: z.string().optional(),
+});
+
 /** From `protect`: a notice with a trace of its own (node/storage/trace/notice-trace.ts). */
 const noticeSchema = z.looseObject({
   event: z.literal('notice'),
@@ -186,6 +196,7 @@ export const messageRecordsSchema = z.object({
   /** Who replayed the decision. */
   looks: z.array(accessSchema).readonly().optional(),
   mailbox: z.array(mailboxSchema).readonly().optional(),
+  proofs: z.array(proofSchema).readonly().optional(),
   /** Present in the trace of a notice. */
   notice: noticeSchema.optional(),
   /** Copies of the traces of this message's notices, and of the undelivered ones that it shares with earlier messages. */
@@ -204,6 +215,7 @@ export type TraceRecord =
   | { readonly source: 'send'; readonly spoolId: string; readonly record: SendRecord }
   | { readonly source: 'web'; readonly spoolId: string; readonly record: QuarantineActionRecord }
   | { readonly source: 'mailbox'; readonly spoolId: string; readonly record: MailboxRecord }
+  | { readonly source: 'proof'; readonly spoolId: string; readonly record: z.infer<typeof proofSchema> }
   | { readonly source: 'notice'; readonly spoolId: string; readonly record: NoticeParts['notice'] }
   | { readonly source: 'replay'; readonly spoolId: string; readonly record: AccessRecord };
 
@@ -242,6 +254,8 @@ export function readTraceLine(journal: JournalName, line: string): TraceRecord |
       // Check the event first, because a failing schema costs more than the rest of the parsing.
       const mailboxRecord = Object(value).event === 'mailbox' ? mailboxSchema.safeParse(value).data : null;
       if (mailboxRecord) return { source: 'mailbox', spoolId: mailboxRecord.spoolId, record: mailboxRecord };
+      const proof = Object(value).event === 'proof' ? proofSchema.safeParse(value).data : null;
+      if (proof) return { source: 'proof', spoolId: proof.spoolId, record: proof };
       const notice = Object(value).event === 'notice' ? noticeSchema.safeParse(value).data : null;
       if (notice) return { source: 'notice', spoolId: notice.spoolId, record: notice };
       const { data } = decidedSchema.safeParse(value);

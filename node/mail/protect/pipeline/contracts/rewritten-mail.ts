@@ -58,6 +58,7 @@ export type ProtectionResult =
       readonly chunks: Iterable<Uint8Array>;
       readonly sevenBit: boolean;
       readonly mailbox?: MailboxCopy;
+      /** In the order of the recipients. */
       readonly encryptedTo?: readonly string[];
       /** For the trace: how the result differs from what was requested. */
       readonly note?: Reason;

@@ -103,6 +103,7 @@ export async function enqueueMessage(
       ...withBounceOptions(queued, message, outgoing),
       ...(!outgoing.mailbox && routeOption(outgoing.copy)),
       ...(outgoing.encryptedTo && { encryptedTo: outgoing.encryptedTo }),
+      ...(outgoing.proof && { proof: { ...outgoing.proof, id: queueId } }),
       ...(ignoresTlsPolicy(message, ports) && { ignoresTlsDemands: true }),
       ...(requiresVerifiedRoute(message, ports) && { verifiesApprovedRoute: true }),
       ...(addresses.some((address) => onHold.has(address)) && { onHold: true }),
@@ -229,7 +230,7 @@ function buildMailboxCopies(
   return servers.map((server, i) => ({
     header: {
       ...header,
-      ...(isRedundant ? { kind: 'copy' as const, expiresAtMs } : {}),
+      ...(isRedundant ? { kind: 'copy' as const, expiresAtMs, proof: undefined } : {}),
       ...(i > 0 && { queueId: ids[i] as string, kind: 'copy' as const }),
       webmail: { server, delivery, headerBytes, beside: ids.filter((_, other) => other !== i) },
     },

@@ -70,7 +70,11 @@ export async function buildOnlineCopies(
   const pdf = { recipient, item: location.name, holdsFiles };
   const publicKey = readFileSync(ports.settings.layout.spoolPublicKey);
   const sealItemMetadata = (item: string): string =>
-    sealMetadata({ ...buildMessageMetadata(message, header, item, recipient), pdf }, publicKey);
+    sealMetadata(
+      { ...buildMessageMetadata(message, header, item, recipient), pdf },
+      publicKey,
+      group.openingEvidence,
+    );
   const fullLocation = { ...location, header, sealItemMetadata };
   const accountCopy = await buildAccountCopy(message, group, fullLocation, ports);
   return [

@@ -32,6 +32,7 @@ import { buildKeyMessages } from '../notify/key-messages.ts';
 import { buildPdfInvitations } from '../notify/pdf-invitations.ts';
 import { buildRuleAlerts } from '../notify/rule-alerts.ts';
 import { buildSenderNotices } from '../notify/sender-notice.ts';
+import { createEvidenceCollector, type EvidenceCollector } from './collect-evidence.ts';
 import { linkFiles } from './link-files.ts';
 import { withoutOpaqueSignature } from './opaque-signature.ts';
 import { createOpenPgpProtector } from './openpgp.ts';
@@ -66,7 +67,14 @@ export async function protectMessage(
     pdf: withCloudSizeLimit(createPdfProtector(message, facts, ports, signers), facts.cloud),
     webmail: createWebmailProtector(message, ports),
   };
-  const { outgoing, bounced, quarantined } = await protectCopies(message, protectors, recipientKeys, ports);
+  const evidence = createEvidenceCollector(message, commands, ports);
+  const { outgoing, bounced, quarantined } = await protectCopies(
+    message,
+    protectors,
+    recipientKeys,
+    evidence,
+    ports,
+  );
   for (const [recipient, { response }] of message.passwords) {
     if (response.kind === 'deferred')
       quarantined.push(quarantineForPassword(message, recipient, 'PDF', response.reason));
@@ -128,6 +136,7 @@ async function protectCopies(
   message: RewrittenMail,
   protectors: Readonly<Record<Exclude<Method, 'tls'>, Protector>>,
   recipientKeys: ReadonlyMap<string, RecipientKeys>,
+  evidence: EvidenceCollector,
   ports: PipelinePorts,
   blocked: ReadonlyMap<string, string> = new Map(),
 ): Promise<Copies> {
@@ -143,7 +152,8 @@ async function protectCopies(
     if (remainingGroup === null) continue;
     const fullGroup = withoutOpaqueSignature(remainingGroup, ports);
     const files = linkFiles(message, fullGroup, ports);
-    const group = files?.withoutFiles ?? fullGroup;
+    const opening = await evidence.forOpening(fullGroup, files !== null);
+    const group = { ...(files?.withoutFiles ?? fullGroup), ...opening };
     const recipients = group.encryptTo
       .map((address) => recipientKeys.get(address))
       .filter((keys) => keys !== undefined);
@@ -160,10 +170,17 @@ async function protectCopies(
       const zone = recipients.every((recipient) => recipient.isInternal) ? 'inside' : 'outside';
       const note = buildNote(group.version, method === null, result.note);
       const holdsFiles = files?.mailboxCopy === null;
-      const online = await buildOnlineCopies(message, holdsFiles ? fullGroup : group, holdsFiles, ports);
+      const online = await buildOnlineCopies(
+        message,
+        holdsFiles ? { ...fullGroup, ...opening } : group,
+        holdsFiles,
+        ports,
+      );
       const linked = holdsFiles ? online[0] : files?.mailboxCopy;
       const mailboxLink = linked && { mailboxCopyIndex: linked.index };
-      outgoing.push({ ...toOutgoing(group), zone, ...result, ...note, ...mailboxLink });
+      const keyIds = new Map(recipients.map(({ address }, i) => [address, result.encryptedTo?.[i]]));
+      const proof = await evidence.forDelivery(group, files !== null, keyIds);
+      outgoing.push({ ...toOutgoing(group), zone, ...result, ...note, ...mailboxLink, ...proof });
       // The sender must learn if the only copy of the files cannot be delivered.
       for (const onlineCopy of online)
         outgoing.push({
@@ -174,12 +191,19 @@ async function protectCopies(
           ...(onlineCopy !== linked && { isExtraCopy: true }),
         });
       if (files?.mailboxCopy)
-        outgoing.push(await buildLinkedFilesCopy(files.mailboxCopy, protectors.webmail));
+        outgoing.push(await buildLinkedFilesCopy({ ...files.mailboxCopy, ...opening }, protectors.webmail));
     } else if (group.copy.protectFor !== undefined) {
       // Start over and quarantine the recipient's own copy too; otherwise the sender would get a bounce for it.
       const reason = `cannot be forwarded to ${group.copy.deliverTo} as the rule says: ${result.detail}`;
       const newlyBlocked = group.originalRecipients.map((address) => [address, reason] as const);
-      return protectCopies(message, protectors, recipientKeys, ports, new Map([...blocked, ...newlyBlocked]));
+      return protectCopies(
+        message,
+        protectors,
+        recipientKeys,
+        evidence,
+        ports,
+        new Map([...blocked, ...newlyBlocked]),
+      );
     } else if (!isExtraDelegateCopy(message, group)) {
       for (const address of group.originalRecipients) {
         failedRecipients.add(address);

@@ -41,7 +41,7 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
   const { spoolId, session } = message.header;
   const writer = responsibleSender(message) ?? ''; // The plan never chooses webmail for a message without a sender.
 
-  return async (version, { encryptTo, index, copy }) => {
+  return async (version, { encryptTo, index, copy, openingEvidence }) => {
     const [recipient = ''] = encryptTo;
     const access = message.mailboxes.get(recipient);
     if (access?.response.kind !== 'ready') throw new Error('no mailbox for the recipient');
@@ -56,7 +56,11 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
     const senderName = findDisplayNames(message, writer, recipient).fromName ?? '';
     const addressed = { item: name, signIn, address: recipient, sender: writer, senderName };
     const { publicKey, token, fields } = buildMessageAccess(access.response, addressed);
-    const sealedMetadata = sealMetadata({ ...metadata, link: token }, readFileSync(spoolPublicKey));
+    const sealedMetadata = sealMetadata(
+      { ...metadata, link: token },
+      readFileSync(spoolPublicKey),
+      openingEvidence,
+    );
     const item = {
       ...fields,
       name,

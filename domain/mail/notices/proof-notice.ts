@@ -1,0 +1,51 @@
+/** The email that brings proofs of delivery to the sender. Pure. */
+
+import type { Language } from '#domain/kernel/language.ts';
+import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
+import type { NoticeContent } from '#domain/partners/notices/notice-content.ts';
+import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
+import type { DeliveryStatement } from '../delivery-proof.ts';
+
+export interface ProofNotice {
+  /** About one message, and not empty. */
+  readonly statements: readonly DeliveryStatement[];
+  /** A timestamp was requested, and at least one proof has none. */
+  readonly lacksTimeStamp: boolean;
+  readonly timeZone: string;
+}
+
+export function proofNotice(
+  language: Language,
+  { statements, lacksTimeStamp, timeZone }: ProofNotice,
+): NoticeContent & { readonly fromName: string } {
+  const t = noticeTexts(language);
+  const formatTime = (instant: string): string => formatZonedTime(Date.parse(instant), language, timeZone);
+  const describe = ({ recipient, delivery }: DeliveryStatement): string => {
+    if (delivery.kind === 'server') {
+      const params = { recipient, server: delivery.name, time: formatTime(delivery.acceptedAt) };
+      return t(`proof.events.${delivery.role}`, params);
+    }
+    const time = formatTime(delivery.firstOpenedAt ?? delivery.storedAt ?? '');
+    return t(`proof.events.${delivery.firstOpenedAt === null ? 'stored' : 'opened'}`, { recipient, time });
+  };
+  const { message, isDemo } = statements[0]!;
+  const subject = message.subject ?? '';
+  const title = t(statements.every(isOpening) ? 'proof.openingTitle' : 'proof.title');
+  const quotedSubject = subject === '' ? '' : t('quotedSubject', { subject });
+  const paragraphs = [
+    t('proof.introduction', { quotedSubject, time: formatTime(message.acceptedAt) }),
+    statements.map(describe).join('\n'),
+    ...(isDemo ? [t('proof.demo')] : []),
+    ...(lacksTimeStamp ? [t('proof.noTimeStamp')] : []),
+    t('proof.keep'),
+    t('receipt.closing'),
+  ];
+  return {
+    fromName: t('proof.title'),
+    subject: subject === '' ? title : t('subjectLine', { title, subject }),
+    text: paragraphs.join('\n\n'),
+  };
+}
+
+const isOpening = ({ delivery }: DeliveryStatement): boolean =>
+  delivery.kind === 'webmail' && delivery.firstOpenedAt !== null;

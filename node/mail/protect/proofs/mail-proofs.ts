@@ -1,0 +1,52 @@
+/** Sends proofs of delivery to the sender of their message. */
+
+import type { DeliveryStatement } from '#domain/mail/delivery-proof.ts';
+import { proofNotice } from '#domain/mail/notices/proof-notice.ts';
+import { toProofMessageId } from '#domain/mail/proof-loops.ts';
+import type { ProofDocument } from '#node/pki/delivery-proofs/issue-proof.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
+import { getAddressLanguage, type ProtectContext } from '../context/context.ts';
+import { buildNoticeMessage } from '../notices/send-notice.ts';
+import type { WriteSystemMail } from '../notices/system-mail.ts';
+
+export interface MailPorts extends Pick<ProtectContext, 'settings' | 'models' | 'hostname' | 'nowMs'> {
+  readonly write: WriteSystemMail;
+}
+
+export interface SignedProof extends ProofDocument {
+  readonly statement: DeliveryStatement;
+}
+
+interface ProofEmail {
+  /** Stable across retries. */
+  readonly id: string;
+  readonly spoolId: string;
+  /** One of our users. */
+  readonly to: string;
+  /** Not empty. */
+  readonly proofs: readonly SignedProof[];
+}
+
+export async function mailProofs(ports: MailPorts, { id, spoolId, to, proofs }: ProofEmail): Promise<void> {
+  const language = getAddressLanguage(ports.models, to);
+  const { fromName, ...content } = proofNotice(language, {
+    statements: proofs.map(({ statement }) => statement),
+    lacksTimeStamp: proofs.some(({ timeStampProblem }) => timeStampProblem !== null),
+    timeZone: resolveTimeZone(ports.settings),
+  });
+  const notice = buildNoticeMessage(ports, {
+    id: `proof ${id} ${to}`,
+    spoolId,
+    kind: 'receipt',
+    language,
+    content,
+    fromName,
+    to,
+    inReplyTo: proofs[0]?.statement.message.messageId ?? undefined,
+    files: proofs.map(({ fileName, pdf }) => ({ name: fileName, type: 'application/pdf', content: pdf })),
+  });
+  await ports.write({
+    ...notice,
+    buildChunks: (messageId) => notice.buildChunks(toProofMessageId(messageId)),
+  });
+}

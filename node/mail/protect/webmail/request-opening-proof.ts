@@ -1,0 +1,36 @@
+/** Requests the second proof of delivery, which states when a message was first opened in webmail. */
+
+import { hash } from 'node:crypto';
+import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
+import type { MessageMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
+import type { Note } from '#node/partners/webmail/protocol/notes.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { sealProofRequest, storeProofRequest } from '#node/storage/queue/proof-requests.ts';
+import { recordNotification, type SenderPorts } from './notify-sender.ts';
+
+export interface OpeningPorts extends SenderPorts {
+  readonly layout: Pick<Layout, 'queueReports' | 'spoolPublicKey'>;
+}
+
+/** Only the gateway that records the opening first requests the proof. The two online copies of a PDF count as one. */
+export async function requestOpeningProof(
+  ports: OpeningPorts,
+  note: Extract<Note, { readonly note: 'read' }>,
+  metadata: MessageMetadata,
+  account: WebmailAccount | null,
+): Promise<void> {
+  const { evidence, pdf } = metadata;
+  const recipient = pdf?.recipient ?? account?.address;
+  if (evidence === undefined || recipient === undefined) return;
+  const item = pdf?.item ?? note.item;
+  if (!(await recordNotification(ports, { ...note, item, about: metadata }, 'read'))) return;
+  const delivery = {
+    kind: 'webmail',
+    storedAt: null,
+    firstOpenedAt: new Date(note.atMs).toISOString(),
+  } as const;
+  const request = { evidence, recipients: [], deliveries: [{ recipient, delivery, handedOver: null }] };
+  // Not named after the message, which the cluster has finished with.
+  const id = `${ports.node}.0.proof-${hash('sha256', item).slice(0, 32)}`;
+  await storeProofRequest(ports.layout, id, sealProofRequest(ports.layout, request));
+}
