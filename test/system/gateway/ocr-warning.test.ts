@@ -51,6 +51,7 @@ it('warns wherever a content rule is chosen', async () => {
   assert.match(await loadAnswers(['health']), MISSING);
   assert.match(await sealgate('setup', 'apply', '--dry-run'), MISSING);
   assert.match(await sealgate('policy', 'add-template', 'finance'), MISSING);
+  assert.match(await sealgate('policy', 'add-template', 'health'), /can miss short notes/);
   assert.match(await sealgate('policy', 'publish', '--reason', 'test'), MISSING);
 });
 

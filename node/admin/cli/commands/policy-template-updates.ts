@@ -1,4 +1,4 @@
-/** The offer of a newer ready-made content rule, and the steps to switch to it. */
+/** What the CLI says about ready-made content rules: their limits, and the offer of a newer one with the steps to switch to it. */
 import type { TemplateUpdate } from '#domain/policy/templates/template-updates.ts';
 import { singleLines } from '../core/output.ts';
 
@@ -26,3 +26,6 @@ export function describeTemplateUpdates(
     );
   });
 }
+
+export const SHORT_NOTES_WARNING =
+  'Ready-made content rules can miss short notes, such as a name and a condition alone. Senders should still use [secure].';

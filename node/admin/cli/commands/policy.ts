@@ -35,7 +35,7 @@ import { integer, oneOf, splitList, time } from '../core/values.ts';
 import { explainCommand, organisation } from './policy-explain.ts';
 import { checkRuleSet } from './policy-findings.ts';
 import { pictureCommands } from './policy-pictures.ts';
-import { describeTemplateUpdates } from './policy-template-updates.ts';
+import { describeTemplateUpdates, SHORT_NOTES_WARNING } from './policy-template-updates.ts';
 
 const TEMPLATES = [...RULE_SET_TEMPLATES, ...CONTENT_TEMPLATES];
 
@@ -300,6 +300,7 @@ export const commands: Commands = {
             `added '${printable(entry.name)}' to the draft as rule ${entry.position}${entry.monitor ? ', in monitor mode' : ''}`,
         ),
         `To ${monitor ? 'start counting its matches' : 'apply it'}, run sealgate policy publish.`,
+        template === 'conversation' ? [] : SHORT_NOTES_WARNING,
         describeTemplateUpdates(updates, organisation),
         formatAlertLines(findings),
       );

@@ -18,6 +18,7 @@ import {
 } from '../core/command.ts';
 import { flatten, indent } from '../core/output.ts';
 import { awaitRestart, describeSettingsOutcome, formatSettingChanges } from './config-outcome.ts';
+import { SHORT_NOTES_WARNING } from './policy-template-updates.ts';
 
 type Finding = Output<'setup.check'>[number];
 
@@ -93,6 +94,7 @@ export const commands: Commands = {
       print(
         { done: true, findings },
         'saved; test them with: sealgate setup check',
+        choosesContent ? SHORT_NOTES_WARNING : [],
         formatAlertLines(findings),
       );
     },
