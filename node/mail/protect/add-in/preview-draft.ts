@@ -55,8 +55,13 @@ export async function previewDraft(draft: Draft, ports: PreviewPorts): Promise<P
       const result = results.get(address)!;
       return result !== 'internal' && !isLocked(result);
     };
-    header = formatPreviewedValue(parseAddresses([...draft.to, ...draft.cc]).filter(isException));
-    results = await previewWithHeader(draft, header, ports);
+    const exceptions = parseAddresses([...draft.to, ...draft.cc]).filter(isException);
+    header = formatPreviewedValue(exceptions);
+    const withHeader = new Map(await previewWithHeader(draft, header, ports));
+    // A lookup may have finished in the meantime, but the header promises nothing for these.
+    for (const address of exceptions)
+      if (isLocked(withHeader.get(address)!)) withHeader.set(address, 'undecided');
+    results = withHeader;
   }
   const recipients = [...new Set([...draft.to, ...draft.cc, ...draft.bcc])].map((address) => {
     const [canonical = ''] = parseAddresses([address]);

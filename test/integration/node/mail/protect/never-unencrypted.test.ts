@@ -14,10 +14,12 @@ import { concatChunks } from '#domain/formats/mime/text.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
+import { isLocked } from '#domain/policy/analysis/preview-result.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { createDocumentProcesses } from '#node/formats/inspection/document-processes.ts';
 import type { DocumentRequest } from '#node/formats/inspection/port.ts';
+import { previewDraft } from '#node/mail/protect/add-in/preview-draft.ts';
 import { classify } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { FactsRequest, FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
@@ -446,5 +448,93 @@ describe('a message that looks exempt from encryption', () => {
     await isNeverUnencrypted(made.wrappedPdf, ruleSets);
     for (const ruleSet of ruleSets)
       assert.deepEqual(await delivered(part('text/plain', SECRET), ruleSet), UNCHANGED);
+  });
+});
+
+describe('a recipient whom the preview showed with a lock', () => {
+  const encryption = fc.record({
+    do: fc.constant('encrypt'),
+    methods: fc.shuffledSubarray(['smime', 'tls', 'webmail'], { minLength: 1 }),
+    otherwise: fc.constantFrom('clear', 'clear', 'back-to-sender', 'hold'),
+  });
+  const rule = fc.record({
+    when: fc.constantFrom<object>(
+      { command: 'secure' },
+      { not: { command: 'secure' } },
+      { subjectContains: 'Offer' },
+      { content: { words: [SECRET], unreadable: 'no-match' } },
+      { not: { content: { words: [SECRET], unreadable: 'no-match' } } },
+      ...TO.map((recipient) => ({ recipient })),
+    ),
+    action: fc.oneof(encryption, encryption, fc.constantFrom({ do: 'nothing' }, { do: 'sign' })),
+  });
+  const ruleSets = fc
+    .record({
+      rules: fc.array(rule, { maxLength: 3 }),
+      last: fc.oneof(encryption, fc.constant({ do: 'nothing' })),
+      commandsMayUnprotect: fc.boolean(),
+    })
+    .map(({ rules, last, commandsMayUnprotect }) => {
+      const read = parseRuleSet({
+        version: 1,
+        commands: { secure: ['secure'] },
+        commandsMayUnprotect,
+        rules: [...rules, { when: { always: true }, action: last }].map(({ when, action }, index) => ({
+          name: `rule ${index}`,
+          when,
+          passes: [{ actions: [action] }],
+        })),
+      });
+      assert.ok('ruleSet' in read, JSON.stringify(read));
+      return read.ruleSet;
+    });
+  const scenario = fc.record({
+    /** The rules when the preview starts, while it is computed, and when the message is sent. */
+    rules: fc.tuple(ruleSets, ruleSets, ruleSets),
+    changesDuringPreview: fc.boolean(),
+    previewedTls: fc.constantFrom('dane', 'none', 'lookup fails'),
+    visibleCount: fc.integer({ min: 0, max: TO.length }),
+    encrypt: fc.boolean(),
+    given: random,
+  });
+
+  it('never gets the message unencrypted, whatever has changed or fails by then', async () => {
+    const counts = { locked: 0, unlockedAndPlain: 0 };
+    await fc.assert(
+      fc.asyncProperty(scenario, async (values) => {
+        const { rules, changesDuringPreview, previewedTls, visibleCount, encrypt, given } = values;
+        let requestCount = 0;
+        const to = TO.slice(0, visibleCount);
+        const bcc = TO.slice(visibleCount);
+        const lookUp = answerer({ ...given, tls: previewedTls });
+        const { header, recipients } = await previewDraft(
+          { from: 'alice@example.org', to, cc: [], bcc, subject: 'Offer', encrypt },
+          {
+            async requestFacts(request) {
+              const policy = {
+                ruleSet: compileRuleSet(rules[changesDuringPreview && requestCount++ ? 1 : 0]),
+              };
+              return { facts: factsAbout(request), policy, getPolicy: () => policy };
+            },
+            callMain: (name, params) => (name === 'keySources' ? { sources: [] } : lookUp(name, params)),
+            hostname: 'gw.example.org',
+            atMs: 0,
+          },
+        );
+        assert.ok(!bcc.some((address) => header?.includes(address)), 'the header names a Bcc recipient');
+        const locked = recipients.filter(({ result }) => isLocked(result)).map(({ address }) => address);
+        counts.locked += locked.length;
+        const message = header === null ? MAIL : `X-Sealgate-Encrypt: ${header}\r\n${MAIL}`;
+        for (const queued of await queuedOf(given, folder.layout, message, rules[2])) {
+          if (queued.header.tls || !Buffer.from(concatChunks(queued.chunks)).includes(SECRET)) continue;
+          const readers = queued.header.envelope.recipients.map(({ address }) => address);
+          assert.ok(!readers.some((address) => locked.includes(address)), `${readers} can read it`);
+          if (header !== null && readers.some((address) => TO.includes(address)))
+            counts.unlockedAndPlain += 1;
+        }
+      }),
+      { seed: SEED, numRuns: 400 },
+    );
+    assert.ok(counts.locked > 200 && counts.unlockedAndPlain > 5, JSON.stringify(counts));
   });
 });
