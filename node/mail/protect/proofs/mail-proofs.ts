@@ -1,8 +1,8 @@
 /** Sends proofs of delivery to the sender of their message. */
 
 import type { DeliveryStatement } from '#domain/mail/delivery-proof.ts';
-import { proofNotice } from '#domain/mail/notices/proof-notice.ts';
 import { toProofMessageId } from '#domain/mail/proof-loops.ts';
+import { proofNotice } from '#domain/mail/proof-notice.ts';
 import type { ProofDocument } from '#node/pki/delivery-proofs/issue-proof.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { getAddressLanguage, type ProtectContext } from '../context/context.ts';

@@ -4,7 +4,7 @@ import type { Language } from '#domain/kernel/language.ts';
 import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
 import type { NoticeContent } from '#domain/partners/notices/notice-content.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
-import type { DeliveryStatement } from '../delivery-proof.ts';
+import type { DeliveryStatement } from './delivery-proof.ts';
 
 export interface ProofNotice {
   /** About one message, and not empty. */
