@@ -35,7 +35,7 @@ var SealgateOutlookAdapter = (() => {
     recipientType !== 'distributionList' && SMTP_ADDRESS.test(emailAddress);
   const toAddresses = (recipients) => recipients.filter(isResolved).map(({ emailAddress }) => emailAddress);
 
-  function toDraft(sender, [to, cc, bcc], subject) {
+  function toDraft(sender, [to, cc, bcc], subject, reply) {
     const from = sender.emailAddress || Office.context.mailbox.userProfile.emailAddress;
     if (!SMTP_ADDRESS.test(from)) throw new Error('The sender has no SMTP address');
     const unresolved = to
@@ -48,6 +48,7 @@ var SealgateOutlookAdapter = (() => {
       cc: toAddresses(cc),
       bcc: toAddresses(bcc),
       subject: subject || '',
+      reply,
       unresolved,
     };
   }
@@ -123,14 +124,20 @@ var SealgateOutlookAdapter = (() => {
     let draftState = memoryStore();
     if (supports('1.11')) draftState = sessionDataStore(item, call);
 
+    /** In older clients, the gateway recognises a reply by its subject alone. */
+    function isReplyOrForward() {
+      if (!supports('1.10')) return false;
+      return call(item, 'getComposeTypeAsync').then(({ composeType }) => composeType !== 'newMail');
+    }
+
     /** Outlook on the web allows three simultaneous calls for recipients and the subject. */
     function readDraft() {
       const read = (field) => call(item[field], 'getAsync');
       const draft = lastRead
         .then(() => Promise.all(['to', 'cc', 'bcc'].map(read)))
         .then((recipients) =>
-          Promise.all([read('from'), read('subject')]).then(([from, subject]) =>
-            toDraft(from, recipients, subject)
+          Promise.all([read('from'), read('subject'), isReplyOrForward()]).then(([from, subject, reply]) =>
+            toDraft(from, recipients, subject, reply)
           )
         );
       lastRead = draft.catch(() => {});

@@ -56,7 +56,10 @@ var SealgateOutlookNotification = (() => {
     const warning = (kind, addresses) => SealgateAddIn.describeWarning({ kind, addresses }, translate);
     if (view.phase === 'header-failed') return error(translate('phase.header-failed'));
     if (isRequested && !view.encrypt) return error(explainUnmetRequest(view, translate));
-    if (view.encrypt && !view.hasButton) return error(warning('other-account', [view.from]));
+    if (view.encrypt && !view.hasButton) {
+      if (view.phase === 'checking') return information(translate('phase.checking'));
+      return error(warning('other-account', [view.from]));
+    }
     const bounces = withResult(view, 'bounce');
     if (bounces.length > 0) {
       if (view.encrypt) return error(`${translate('outlook.isOn')} ${warning('bounce', bounces)}`);

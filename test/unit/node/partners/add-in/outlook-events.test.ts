@@ -1,0 +1,344 @@
+/** The script that classic Outlook loads, run without a DOM against Microsoft's mock of Office.js. */
+import assert from 'node:assert/strict';
+import { before, describe, it, type TestContext } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { runInNewContext } from 'node:vm';
+import { OfficeMockObject } from 'office-addin-mock';
+import ts from 'typescript';
+import { formatPreviewedValue } from '#domain/mail/encrypt-header.ts';
+import { buildClientFiles, OUTLOOK_EVENTS_SCRIPT } from '#node/partners/add-in/client-files.ts';
+import type { Draft } from '#node/partners/add-in/port.ts';
+import { officeRuntime, outlookDraft, outlookWith } from '#test/support/clients/outlook.ts';
+
+const BASE = 'https://portal.example.org/add-in/';
+const HEADER = 'x-sealgate-encrypt';
+const ALICE = 'alice@example.org';
+const KEYED = 'smime@partner.example';
+const PLAIN = 'unencrypted@partner.example';
+const BOUNCING = 'bounce@partner.example';
+const IS_ON = /^Encryption is on\. Every external recipient/;
+const ALLOW = { allowEvent: true };
+
+let script: string;
+before(async () => {
+  script = String((await buildClientFiles({ base: BASE, id: 'id' })).get(OUTLOOK_EVENTS_SCRIPT));
+});
+
+/** A recipient's local part is its result. */
+function previewFor({ to, cc, bcc, encrypt }: Draft) {
+  const recipients = [...to, ...cc, ...bcc].map((address) => {
+    const result = address.split('@')[0];
+    return { address, result: encrypt && result === 'unencrypted' ? 'pdf' : result };
+  });
+  const exceptions = [...to, ...cc].filter((address) => !address.startsWith('smime'));
+  return { recipients, header: encrypt ? 'yes' : formatPreviewedValue(exceptions) };
+}
+
+type Completion = { allowEvent: boolean; errorMessage?: string } | undefined;
+
+function compose(...to: string[]) {
+  const outlook = outlookWith(outlookDraft(ALICE, ...to));
+  const gateway = { state: 'up' as 'up' | 'down' | 'silent' | 'signed-out', requests: [] as Draft[] };
+
+  async function fetch(url: string, { body }: { body: string }): Promise<Response> {
+    const request = JSON.parse(body);
+    gateway.requests.push(request);
+    if (gateway.state === 'down') throw new TypeError('Failed to fetch');
+    if (gateway.state === 'silent') await new Promise(() => {});
+    if (url === `${BASE}api/status`) {
+      const isOurs = request.domain === 'example.org';
+      return Response.json({ button: isOurs, preview: isOurs });
+    }
+    if (gateway.state === 'signed-out') return Response.json({ error: 'signed-out' }, { status: 401 });
+    return Response.json(previewFor(request));
+  }
+
+  /** Like Outlook, starts a new runtime for each event. */
+  function run(name: string, beforeCall?: Parameters<typeof officeRuntime>[1]): Promise<Completion> {
+    const { office, handlers } = officeRuntime(outlook, beforeCall);
+    const Office = new OfficeMockObject({ host: 'outlook', ...office });
+    runInNewContext(script, { Office, fetch, setTimeout, clearTimeout });
+    return new Promise((resolve) =>
+      handlers[name]!({ completed: (options: Completion) => resolve(options && { ...options }) }),
+    );
+  }
+
+  return {
+    outlook,
+    draft: outlook.draft,
+    gateway,
+    run,
+    click: () => run('toggleEncryption'),
+    change: () => run('onAddressesChanged'),
+    send: () => run('onSend'),
+    header: () => outlook.draft.headers[HEADER],
+    bar: () => outlook.draft.bars.sealgate?.message ?? '',
+  };
+}
+
+function composeSignedIn(...to: string[]) {
+  const message = compose(...to);
+  message.outlook.roamingSettings[`token:${ALICE}`] = 'token';
+  return message;
+}
+
+/** Fails unless the handler completes before five seconds have passed on a mock clock. */
+async function completesInTime(t: TestContext, start: () => Promise<Completion>): Promise<Completion> {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const completions: Completion[] = [];
+  void start().then((completion) => completions.push(completion));
+  for (let elapsedMs = 0; elapsedMs < 4900; elapsedMs += 100) {
+    await nextTurn();
+    t.mock.timers.tick(100);
+  }
+  await nextTurn();
+  t.mock.timers.reset();
+  assert.equal(completions.length, 1);
+  return completions[0];
+}
+
+describe('the Encrypt button in Outlook', () => {
+  it('sets and removes the header without a sign-in, and says so', async () => {
+    const { click, send, header, bar } = compose(PLAIN);
+    await click();
+    assert.equal(header(), 'yes');
+    assert.match(bar(), IS_ON);
+    assert.deepEqual(await send(), ALLOW);
+    await click();
+    assert.equal(header(), undefined);
+    assert.match(bar(), /^Encryption is not forced/);
+    assert.deepEqual(await send(), ALLOW);
+  });
+
+  it('works with Mailbox 1.8, and explains itself below that', async () => {
+    const { outlook, click, header, bar } = compose(PLAIN);
+    outlook.mailboxMinor = 6;
+    await click();
+    assert.equal(header(), undefined);
+    assert.match(bar(), /^This version of Outlook cannot/);
+    outlook.mailboxMinor = 8;
+    await click();
+    assert.equal(header(), 'yes');
+    await click();
+    assert.equal(header(), undefined);
+  });
+
+  it('promises nothing if the header cannot be set, and asks before sending', async () => {
+    const { outlook, draft, click, change, send, bar } = compose(PLAIN);
+    outlook.failing = ['internetHeaders.setAsync'];
+    await click();
+    assert.match(bar(), /Encryption is not guaranteed/);
+    await change();
+    assert.equal(draft.bars.sealgate?.type, 'errorMessage');
+    assert.match((await send())?.errorMessage ?? '', /^You clicked Encrypt, but/);
+  });
+
+  it('never promises encryption without the header, whichever calls fail', async () => {
+    const calls = [
+      'from.getAsync',
+      'internetHeaders.getAsync',
+      'internetHeaders.setAsync',
+      'internetHeaders.removeAsync',
+      'sessionData.getAllAsync',
+      'sessionData.setAsync',
+      'notificationMessages.getAllAsync',
+      'notificationMessages.replaceAsync',
+      'notificationMessages.removeAsync',
+    ];
+    for (const failing of [...calls.map((call) => [call]), calls.slice(-2)]) {
+      for (const startsOn of [false, true]) {
+        const { outlook, click, run, header, bar } = compose(PLAIN);
+        if (startsOn) await click();
+        outlook.failing = failing;
+        let wasFalse = false;
+        const check = (): undefined => {
+          wasFalse ||= IS_ON.test(bar()) && header() !== 'yes';
+        };
+        await run('toggleEncryption', check);
+        check();
+        assert.ok(!wasFalse, `${failing}, starting ${startsOn ? 'on' : 'off'}`);
+      }
+    }
+  });
+
+  it('stays off for a sender whom the gateway does not serve, or has not confirmed', async () => {
+    const { draft, gateway, click, header, bar } = compose(PLAIN);
+    gateway.state = 'down';
+    await click();
+    assert.match(bar(), /^Encryption is not on, because the gateway cannot be reached/);
+    gateway.state = 'up';
+    draft.from = 'alice@home.example';
+    await click();
+    assert.match(bar(), /^alice@home.example does not send through the gateway/);
+    assert.equal(header(), undefined);
+  });
+
+  it('withdraws its promise when the sender changes to another account', async () => {
+    const { draft, click, change, send, bar } = compose(PLAIN);
+    await click();
+    draft.from = 'alice@home.example';
+    await change();
+    assert.match(bar(), /cannot guarantee encryption for messages from alice@home.example/);
+    assert.match((await send())?.errorMessage ?? '', /cannot guarantee encryption/);
+  });
+
+  it('wins over a preview that writes its header at the same time', async () => {
+    const { run, click, header, bar } = composeSignedIn(KEYED, PLAIN);
+    let clicked: Promise<unknown> | undefined;
+    await run('onAddressesChanged', async (call) => {
+      if (call !== 'internetHeaders.setAsync') return;
+      clicked ??= click();
+      await clicked;
+    });
+    assert.ok(clicked);
+    assert.equal(header(), 'yes');
+    assert.match(bar(), IS_ON);
+  });
+});
+
+describe('the preview in Outlook’s events', () => {
+  it('sets the header, and summarises the results', async () => {
+    const { draft, gateway, change, header, bar } = composeSignedIn(KEYED, PLAIN, 'internal@example.org');
+    draft.subject = 'Results';
+    draft.composeType = 'forward';
+    draft.bcc = [{ emailAddress: 'smime@other.example' }];
+    await change();
+    assert.equal(header(), `previewed; except=${PLAIN}, internal@example.org`);
+    assert.equal(bar(), `External recipients with encryption: 2 of 3. Not encrypted: ${PLAIN}.`);
+    assert.partialDeepStrictEqual(gateway.requests.at(-1), {
+      from: ALICE,
+      bcc: ['smime@other.example'],
+      subject: 'Results',
+      reply: true,
+    });
+  });
+
+  it('neither calls the gateway nor shows anything for a sender who does not use the add-in', async () => {
+    for (const from of [ALICE, '/o=Example/cn=Recipients/cn=shared']) {
+      const { draft, gateway, change, send } = compose(KEYED);
+      draft.from = from;
+      await change();
+      assert.deepEqual(await send(), ALLOW);
+      assert.deepEqual([gateway.requests, draft.bars, draft.headers], [[], {}, {}]);
+    }
+  });
+
+  it('counts no list, X.500 address or unresolved name as encrypted', async () => {
+    const { draft, change, bar } = composeSignedIn();
+    draft.to = [{ emailAddress: KEYED, displayName: 'Board', recipientType: 'distributionList' }];
+    await change();
+    assert.equal(bar(), 'External recipients with encryption: 0 of 1. Decided when sent: Board.');
+    draft.cc = [
+      { emailAddress: '/o=Example/cn=smime@old', displayName: 'Bob' },
+      { emailAddress: '', displayName: 'Carol' },
+      { emailAddress: 'smime@other.example' },
+    ];
+    await change();
+    assert.equal(bar(), 'External recipients with encryption: 1 of 4. Decided when sent: Board, Bob, Carol.');
+  });
+
+  it('claims no encryption if the header cannot be set', async () => {
+    const { outlook, change, bar } = composeSignedIn(KEYED);
+    outlook.failing = ['internetHeaders.setAsync'];
+    await change();
+    assert.match(bar(), /Encryption is not guaranteed/);
+  });
+
+  it('keeps within Outlook’s limits for 100 recipients, in every language', async () => {
+    for (const language of ['en-US', 'de-CH', 'nl-BE', 'fr-FR']) {
+      const addresses = Array.from({ length: 100 }, (_, index) => `unencrypted@partner-${index}.example`);
+      const { outlook, draft, change, click, send, header, bar } = composeSignedIn(...addresses);
+      outlook.language = language;
+      await change();
+      assert.match(header() ?? '', /^previewed; except=/);
+      assert.match(bar(), /0 \w+ 100\..*…$/);
+      await click();
+      assert.match(bar(), /\.$/, 'the promise is not cut off');
+      draft.to = addresses.map((address) => ({
+        emailAddress: `bounce@${'a'.repeat(150)}${address.slice(12)}`,
+      }));
+      assert.equal((await send())?.errorMessage?.length, 500);
+    }
+  });
+
+  it('keeps the header and drops the outdated summary if the gateway does not respond', async (t) => {
+    const { draft, gateway, change, header, bar } = composeSignedIn(KEYED);
+    await change();
+    gateway.state = 'silent';
+    draft.to.push({ emailAddress: PLAIN });
+    await completesInTime(t, change);
+    assert.equal(header(), 'previewed');
+    assert.match(bar(), /^Locks shown earlier still apply/);
+  });
+
+  it('never saves its copy of the roaming settings, which may be outdated', async () => {
+    const { outlook, gateway, run } = composeSignedIn(KEYED);
+    gateway.state = 'signed-out';
+    await run('onAddressesChanged', (): undefined => {
+      outlook.roamingSettings = { [`token:${ALICE}`]: 'newer' };
+    });
+    assert.equal(gateway.requests.length, 2);
+    assert.deepEqual(outlook.roamingSettings, { [`token:${ALICE}`]: 'newer' });
+  });
+
+  it('works on a phone, which reports Mailbox 1.5', async () => {
+    const { outlook, change, header, draft } = composeSignedIn(KEYED);
+    Object.assign(outlook, { hostName: 'OutlookIOS', mailboxMinor: 5 });
+    await change();
+    assert.equal(header(), 'previewed');
+    assert.notDeepEqual(draft.sessionData, {});
+  });
+});
+
+describe('sending from Outlook', () => {
+  it('asks about a recipient who will bounce', async () => {
+    const { send } = composeSignedIn(KEYED, BOUNCING);
+    const errorMessage = `The message will bounce for: ${BOUNCING}`;
+    assert.deepEqual(await send(), { allowEvent: false, errorMessage });
+  });
+
+  it('asks if a lock that was shown has lost its header', async () => {
+    const { outlook, draft, change, send } = composeSignedIn(KEYED);
+    await change();
+    draft.headers = {};
+    outlook.failing = ['internetHeaders.setAsync'];
+    assert.equal((await send())?.errorMessage, `Encryption is no longer guaranteed for: ${KEYED}`);
+  });
+
+  for (const state of ['down', 'silent'] as const) {
+    it(`is not held up by a gateway that is ${state}, even for a reopened draft`, async (t) => {
+      const { draft, gateway, change, click, send, header } = composeSignedIn(KEYED);
+      await change();
+      gateway.state = state;
+      assert.deepEqual(await completesInTime(t, send), ALLOW);
+      assert.equal(header(), 'previewed');
+      gateway.state = 'up';
+      await click();
+      gateway.state = state;
+      draft.sessionData = {};
+      assert.deepEqual(await completesInTime(t, send), ALLOW);
+      assert.equal(header(), 'yes');
+    });
+  }
+
+  it('is not held up if Outlook does not respond', async (t) => {
+    const { outlook, change, send } = composeSignedIn(KEYED);
+    outlook.hanging = ['internetHeaders.getAsync'];
+    assert.deepEqual(await completesInTime(t, send), ALLOW);
+    await completesInTime(t, change);
+  });
+});
+
+describe('the script for classic Outlook', () => {
+  it('has only the syntax that versions before 2403 accept: ES2016 without the conditional operator', () => {
+    const emit = (target: ts.ScriptTarget): string =>
+      ts.transpileModule(script, { compilerOptions: { target, removeComments: true } }).outputText;
+    assert.equal(emit(ts.ScriptTarget.ES2016), emit(ts.ScriptTarget.ESNext));
+    const visit = (node: ts.Node): void => {
+      assert.ok(!ts.isConditionalExpression(node), 'a conditional operator');
+      assert.ok(!ts.isCallExpression(node) || !node.arguments.hasTrailingComma, 'a trailing comma');
+      node.forEachChild(visit);
+    };
+    visit(ts.createSourceFile('events.js', script, ts.ScriptTarget.ESNext));
+  });
+});
