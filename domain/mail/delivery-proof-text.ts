@@ -39,7 +39,7 @@ export interface ProofSection {
 const DISPLAYED_CHARACTERS_MAX = 1_000;
 const CONTROL_CHARACTERS = /[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu;
 /** A tall stack of accents would cover the line above. */
-const EXCESS_MARKS = /(\p{M}{5})\p{M}+/gu;
+const EXCESS_MARKS = /((?:\p{M}\p{Cf}*){5})[\p{M}\p{Cf}]+/gu;
 
 /** Untrusted text as one line. Control characters become visible, so they can neither disguise a name nor forge a row. */
 export function toDisplayText(text: string): string {
@@ -64,6 +64,17 @@ export function summariseDelivery({ delivery }: DeliveryStatement, { format }: P
   return delivery.firstOpenedAt === null
     ? format('summary.stored', { time: formatProofTime(delivery.storedAt) })
     : format('summary.opened', { time: formatProofTime(delivery.firstOpenedAt) });
+}
+
+/** Facts that qualify the summary, to be shown next to it. */
+export function listNotes({ message, protection, delivery }: DeliveryStatement, texts: ProofTexts): string[] {
+  const { note, format } = texts;
+  const linkNote = delivery.kind === 'server' ? note.linkedFiles : note.filesInWebmail;
+  return [
+    ...(protection.hasLinkedFiles ? [linkNote] : []),
+    ...(protection.isEncryptedBySender ? [note.encryptedBySender] : []),
+    ...(message.unlistedParts > 0 ? [format('note.unlistedParts', { count: message.unlistedParts })] : []),
+  ];
 }
 
 const textRow = (label: string, text: string | null, { empty }: ProofTexts): ProofRow => ({

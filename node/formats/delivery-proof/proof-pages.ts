@@ -6,6 +6,7 @@ import {
   formatProofTime,
   listContents,
   listLimits,
+  listNotes,
   type ProofRow,
   type ProofTexts,
   summariseDelivery,
@@ -41,16 +42,19 @@ const LABEL: TextStyle = { ...TEXT, colour: GREY };
 const CODE: TextStyle = { ...TEXT, sizePt: 8, mono: true };
 const TITLE: TextStyle = { ...TEXT, sizePt: 22, bold: true, colour: ACCENT };
 const HEADING: TextStyle = { ...TITLE, sizePt: 12 };
-const SUMMARY: TextStyle = { ...TEXT, sizePt: 11.5 };
+const SUMMARY: TextStyle = { ...TEXT, sizePt: 11 };
 const WARNING: TextStyle = { ...SUMMARY, bold: true, colour: [0.7, 0.1, 0.1] };
 /** Leaves room for a SHA-256 digest on one line. */
-const LABEL_WIDTH = 140;
+const LABEL_PERCENT = 30;
 
 /** Left to right, so that a value stays next to its label even if it starts with a right-to-left name. */
 const line = (text: string, style: TextStyle, tag: Paragraph['tag'] = 'P'): Paragraph => ({
   ...paragraph([textRun(text, style)], { tag }),
   direction: 'ltr',
 });
+
+/** Lets a long word, such as a Message-ID, wrap. The table would otherwise be scaled down to fit it. */
+const valueLine = (text: string): Paragraph => line(text.replace(/\S{30}(?=[^\s\p{M}])/gu, '$&\u200b'), TEXT);
 
 const heading = (text: string): Block[] => [gap(14), line(text, HEADING, 'H2'), gap(3)];
 
@@ -59,7 +63,7 @@ export function buildProofBlocks(content: ProofContent, texts: ProofTexts): Bloc
   const contentRows = listContents(statement, texts).map(({ label, name, sha256, sizeBytes }) => ({
     label,
     children: [
-      ...(name === null ? [] : [line(name, TEXT)]),
+      ...(name === null ? [] : [valueLine(name)]),
       line(sha256, CODE),
       line(texts.format('bytes', { count: sizeBytes }), { ...LABEL, sizePt: 8 }),
     ],
@@ -69,6 +73,7 @@ export function buildProofBlocks(content: ProofContent, texts: ProofTexts): Bloc
     gap(6),
     ...(statement.isDemo ? [line(texts.demo, WARNING), gap(6)] : []),
     line(summariseDelivery(statement, texts), SUMMARY),
+    ...listNotes(statement, texts).flatMap((note) => [gap(4), line(note, SUMMARY)]),
     ...describeStatement(statement, texts).flatMap((section) => [
       ...heading(section.heading),
       factTable(section.rows),
@@ -103,13 +108,14 @@ function buildInstructions({ statement, timeStamp }: ProofContent, { verificatio
     line(commandLines.join('\n'), CODE, 'Code'),
     gap(8),
   ];
+  // Attachments are saved by name, because a forged PDF could otherwise replace root.pem.
   // With -attime, the commands still work after the certificates have expired.
   const toSeconds = (ms: number): number => Math.floor(ms / 1_000);
   return [
     ...step(verification.intro, 'sealgate audit verify-delivery proof.pdf --ca root.pem'),
     ...step(
       verification.openssl,
-      'pdfdetach -saveall proof.pdf',
+      `pdfdetach -savefile ${STATEMENT_FILE} proof.pdf`,
       `openssl cms -verify -inform DER -in ${STATEMENT_FILE} -out statement.json \\`,
       `  -CAfile root.pem -no-CApath -no-CAstore -attime ${toSeconds(Date.parse(statement.issuedAt))} \\`,
       `  -explicit_policy -policy ${OID.deliveryProofPolicy}`,
@@ -117,6 +123,7 @@ function buildInstructions({ statement, timeStamp }: ProofContent, { verificatio
     ...(timeStamp
       ? step(
           verification.timeStamp,
+          `pdfdetach -savefile ${TIME_STAMP_FILE} proof.pdf`,
           `openssl ts -verify -data ${STATEMENT_FILE} -in ${TIME_STAMP_FILE} -token_in \\`,
           `  -CAfile tsa-root.pem -attime ${toSeconds(timeStamp.atMs)}`,
         )
@@ -128,7 +135,7 @@ const factTable = (rows: readonly ProofRow[]): Block =>
   table(
     rows.map(({ label, value, isFingerprint }) => ({
       label,
-      children: [line(value, isFingerprint ? CODE : TEXT)],
+      children: [isFingerprint ? line(value, CODE) : valueLine(value)],
     })),
   );
 
@@ -140,7 +147,7 @@ function table(rows: readonly { readonly label: string; readonly children: reado
       ...PLAIN_BOX,
       padding: { top: 2, right: isHeader ? 8 : 0, bottom: 2, left: 0 },
       border: { ...allSides<Edge | null>(null), top: { width: 0.4, colour: LIGHT_GREY } },
-      width: isHeader ? { points: LABEL_WIDTH } : null,
+      width: { percent: isHeader ? LABEL_PERCENT : 100 - LABEL_PERCENT },
     },
     columns: 1,
     rows: 1,

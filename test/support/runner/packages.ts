@@ -39,7 +39,7 @@ export const INSTALLED = {
   openssl: ['openssl'],
   'p7zip-full': ['7z'],
   pebble: ['pebble'],
-  'poppler-utils': ['pdftotext', 'pdfdetach', 'pdfinfo', 'pdftocairo', 'pdftohtml', 'pdftoppm'],
+  'poppler-utils': ['pdftotext', 'pdfdetach', 'pdfinfo', 'pdfsig', 'pdftocairo', 'pdftohtml', 'pdftoppm'],
   postfix: ['/usr/sbin/postfix', 'postconf', 'postqueue', 'sendmail', 'smtp-sink', 'smtp-source'],
   prometheus: ['promtool'],
   python3: ['/usr/bin/python3'],

@@ -10,6 +10,7 @@ import {
   getProofTexts,
   listContents,
   listLimits,
+  listNotes,
   summariseDelivery,
   toDisplayText,
 } from '#domain/mail/delivery-proof-text.ts';
@@ -174,7 +175,7 @@ const formatContentName = ({ label, name }: ContentRow): string =>
 const formatComparison = ({ file, matches }: Comparison): string =>
   printable(
     matches.length === 0
-      ? `NO MATCH: ${file} is not the message, its text or one of its attachments`
+      ? `NO MATCH: ${file} has none of the digests that the proof lists`
       : `match: ${file} is ${matches.map(formatContentName).join(', ')}`,
   );
 
@@ -186,6 +187,7 @@ function formatStatement({ statement }: IntactProof): Lines {
   const contents = listContents(statement, TEXTS);
   return [
     summariseDelivery(statement, TEXTS),
+    listNotes(statement, TEXTS),
     align(rows.map(({ label, value }) => [label, value])),
     '',
     align(

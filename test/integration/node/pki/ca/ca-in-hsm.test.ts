@@ -18,6 +18,7 @@ import { createHandleReconciler } from '#node/admin/features/pki/hsm-keys/find-h
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { decryptEnvelopedData } from '#node/formats/crypto/cms/open-envelope.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { checkTrust } from '#node/formats/delivery-proof/verify-proof.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { findIssuingCa, latestCrl, readCa } from '#node/pki/ca/own-ca.ts';
 import { createRejectedPinStore } from '#node/pki/hsm/process/pin.ts';
@@ -35,6 +36,7 @@ import {
   scratchGateway,
 } from '#test/support/node/pki/ca/scratch-gateway.ts';
 import { type SoftHsm, softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
+import { issueSampleProof } from '#test/support/node/pki/sample-proof.ts';
 
 const SESSIONS = 2;
 let soft: SoftHsm;
@@ -93,6 +95,12 @@ describe('a CA in an HSM', () => {
       assert.ok(key.status !== 'absent' && key.facts.secret === undefined && key.facts.resident);
       assert.equal(schema, 2);
     }
+  });
+
+  it('signs the certificate of a proof of delivery', async () => {
+    const proof = await issueSampleProof(gateway, AT);
+    const root = (await readCa(gateway.ports)) ?? assert.fail();
+    assert.equal(checkTrust(proof, [root.certificate], null).signerPath.ok, true);
   });
 
   it('decrypts what OpenSSL encrypts to a user', async () => {

@@ -14,6 +14,7 @@ import { foldStream } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
+import { checkTrust } from '#node/formats/delivery-proof/verify-proof.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { latestCrl, readCa } from '#node/pki/ca/own-ca.ts';
 import { opensslVerdict } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
@@ -23,6 +24,7 @@ import {
   SETTINGS,
   scratchGateway,
 } from '#test/support/node/pki/ca/scratch-gateway.ts';
+import { issueSampleProof } from '#test/support/node/pki/sample-proof.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-company-'));
 const nowMs = Math.floor(Date.now() / 1000) * 1000;
@@ -129,5 +131,11 @@ describe("a CA under the company's root", () => {
       purpose: 'smimesign',
     } as const;
     assert.equal(opensslVerdict(question), 'OK');
+  });
+
+  it("leaves proofs of delivery to the gateway's own root", async () => {
+    const proof = await issueSampleProof(gateway, nowMs);
+    const ownRoot = (await readCa(gateway.ports)) ?? assert.fail();
+    assert.equal(checkTrust(proof, [ownRoot.certificate], null).signerPath.ok, true);
   });
 });
