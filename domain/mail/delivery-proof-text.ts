@@ -61,9 +61,9 @@ export const formatProofTime = (time: string | number): string =>
 export function summariseDelivery({ delivery }: DeliveryStatement, { format }: ProofTexts): string {
   if (delivery.kind === 'server')
     return format(`summary.${delivery.role}`, { time: formatProofTime(delivery.acceptedAt) });
-  return delivery.firstOpenedAt === null
-    ? format('summary.stored', { time: formatProofTime(delivery.storedAt) })
-    : format('summary.opened', { time: formatProofTime(delivery.firstOpenedAt) });
+  const { storedAt, firstOpenedAt } = delivery;
+  const time = formatProofTime(firstOpenedAt ?? storedAt!); // The schema requires one of them.
+  return format(firstOpenedAt === null ? 'summary.stored' : 'summary.opened', { time });
 }
 
 /** Facts that qualify the summary, to be shown next to it. */
@@ -90,7 +90,7 @@ export function describeStatement(statement: DeliveryStatement, texts: ProofText
     textRow(label.recipient, recipient, texts),
     textRow(label.from, message.from, texts),
     textRow(label.sender, message.sender, texts),
-    textRow(label.subject, message.subject, texts),
+    textRow(label.subject, message.subject ?? texts.hiddenSubject, texts),
     textRow(label.messageId, message.messageId, texts),
     { label: label.received, value: formatProofTime(message.acceptedAt) },
   ];
@@ -116,7 +116,7 @@ function describeDelivery({ delivery }: DeliveryStatement, texts: ProofTexts): P
   if (delivery.kind === 'webmail') {
     const { storedAt, firstOpenedAt } = delivery;
     return [
-      { label: label.stored, value: formatProofTime(storedAt) },
+      ...(storedAt === null ? [] : [{ label: label.stored, value: formatProofTime(storedAt) }]),
       {
         label: label.opened,
         value: firstOpenedAt === null ? texts.notOpened : formatProofTime(firstOpenedAt),

@@ -73,13 +73,15 @@ const serverDeliverySchema = z.strictObject({
     .nullable(),
 });
 
-const webmailDeliverySchema = z.strictObject({
-  kind: z.literal('webmail'),
-  /** Null in the statement about the opening, which may come from another gateway. */
-  storedAt: instant.nullable(),
-  /** Null if no opening had been reported when the statement was issued. */
-  firstOpenedAt: instant.nullable(),
-});
+const webmailDeliverySchema = z
+  .strictObject({
+    kind: z.literal('webmail'),
+    /** Null in the statement about the opening, which may come from another gateway. */
+    storedAt: instant.nullable(),
+    /** Null if no opening had been reported when the statement was issued. */
+    firstOpenedAt: instant.nullable(),
+  })
+  .refine(({ storedAt, firstOpenedAt }) => storedAt !== null || firstOpenedAt !== null);
 
 /** Strict, so that a verifier never passes over a signed fact that it does not know. */
 export const deliveryStatementSchema = z.strictObject({

@@ -254,6 +254,11 @@ describe('issuing a proof', () => {
       [{ protection: { ...statement.protection, hasLinkedFiles: true } }, /only a link to the attachments/],
       [{ protection: { ...statement.protection, isEncryptedBySender: true } }, /already encrypted/],
       [{ message: { ...statement.message, unlistedParts: 7 } }, /not listed: 7/],
+      [
+        { delivery: { kind: 'webmail', storedAt: null, firstOpenedAt: statement.issuedAt } },
+        /^(?!.*Stored in).*was first opened/s,
+      ],
+      [{ message: { ...statement.message, subject: null } }, /Subject +\(withheld/],
       [{ isDemo: true }, /Demo mode: no message left the gateway/],
     ];
     for (const [change, text] of expected) {

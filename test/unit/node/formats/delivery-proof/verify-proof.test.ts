@@ -219,8 +219,9 @@ describe('a forged proof', () => {
 });
 
 describe('a statement', () => {
-  it('with an unknown version or field is not accepted', async () => {
-    for (const change of [{ version: 2 }, { isRetracted: true }]) {
+  it('with an unknown version or field, or without any event, is not accepted', async () => {
+    const delivery = { kind: 'webmail', storedAt: null, firstOpenedAt: null };
+    for (const change of [{ version: 2 }, { isRetracted: true }, { delivery }]) {
       const file = await signText(JSON.stringify({ ...statement, ...change }), await createSigner());
       assert.equal(findProblem(file), 'unknown-statement');
     }
