@@ -16,7 +16,7 @@ const openpgpModule = (name) =>
 const certificateStore = () => Cc['@mozilla.org/security/x509certdb;1'].getService(Ci.nsIX509CertDB);
 
 /** Resolves with the first truthy result. Thunderbird reports errors in dialogs, so any dialog is a failure. */
-async function until(description, condition, timeoutMs = TIMEOUT_MS) {
+export async function until(description, condition, timeoutMs = TIMEOUT_MS) {
   const deadline = Date.now() + timeoutMs;
   for (;;) {
     const result = condition();
@@ -153,7 +153,7 @@ export async function show(base64) {
   };
 }
 
-async function configureIdentity({ from, sign, encrypt, technology }) {
+export async function configureIdentity({ from, sign, encrypt, technology }) {
   const identity = MailServices.accounts.getIdentity('id1');
   identity.email = from;
   const certificates = technology === 'S/MIME' ? await certificateStore().getCerts() : [];
@@ -219,6 +219,6 @@ export async function send(draft, isReply) {
     composer.setTimeout(() => composer.SendMessage());
     await until('the message to be sent', () => composer.closed);
   } finally {
-    if (!composer.closed) composer.gMsgCompose.CloseWindow();
+    if (!composer.closed) composer.close();
   }
 }

@@ -61,6 +61,8 @@ export interface Thunderbird {
   compose(draft: Draft): Promise<void>;
   /** Replies to the displayed message, above Thunderbird's quotation of it. */
   reply(reply: Reply): Promise<void>;
+  /** Calls a function of a module in this folder, inside Thunderbird. */
+  call<Result>(module: string, action: string, ...parameters: unknown[]): Promise<Result>;
   stop(): Promise<void>;
 }
 
@@ -72,6 +74,13 @@ function splitCertificates(pem: Buffer | string): string[] {
   const blocks = pem.toString().match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
   if (!blocks) throw new Error('no PEM certificate found');
   return blocks.map((block) => new X509Certificate(block).raw.toString('base64'));
+}
+
+/** Does nothing without SEALGATE_TEST_SCREENSHOTS. `capture` returns a PNG in Base64. */
+export async function saveScreenshot(name: string, capture: () => Promise<string>): Promise<void> {
+  if (!SCREENSHOTS) return;
+  mkdirSync(SCREENSHOTS, { recursive: true });
+  writeFileSync(join(SCREENSHOTS, `thunderbird-${name.replace(/\W+/g, '-')}.png`), await capture(), 'base64');
 }
 
 async function launch(
@@ -127,9 +136,13 @@ export async function startThunderbird(preferences: Preferences = {}): Promise<T
   const { marionette, stop } = await launch(folder, preferences);
   let fileCount = 0;
 
-  function run<Result = void>(action: string, ...parameters: unknown[]): Promise<Result> {
-    const args = [pathToFileURL(`${import.meta.dirname}/`).href, ACTIONS, action, parameters];
+  function call<Result>(module: string, action: string, ...parameters: unknown[]): Promise<Result> {
+    const args = [pathToFileURL(`${import.meta.dirname}/`).href, module, action, parameters];
     return marionette.call('WebDriver:ExecuteScript', { script: CALL_ACTION, args, sandbox: 'system' });
+  }
+
+  function run<Result = void>(action: string, ...parameters: unknown[]): Promise<Result> {
+    return call(ACTIONS, action, ...parameters);
   }
 
   function saveFile(content: Buffer, extension: string): string {
@@ -143,11 +156,7 @@ export async function startThunderbird(preferences: Preferences = {}): Promise<T
     return run('send', { ...draft, files }, isReply);
   }
 
-  async function saveScreenshot(directory: string, name: string): Promise<void> {
-    const png = await marionette.call<string>('WebDriver:TakeScreenshot', { full: false });
-    mkdirSync(directory, { recursive: true });
-    writeFileSync(join(directory, `thunderbird-${name.replace(/\W+/g, '-')}.png`), png, 'base64');
-  }
+  const captureWindow = (): Promise<string> => marionette.call('WebDriver:TakeScreenshot', { full: false });
 
   return {
     version: await run<string>('prepare'),
@@ -162,7 +171,7 @@ export async function startThunderbird(preferences: Preferences = {}): Promise<T
     acceptOfferedKey: () => run('acceptOfferedKey'),
     async show(message, screenshotName) {
       const shown = await run<SerialisedMessage>('show', Buffer.from(message).toString('base64'));
-      if (SCREENSHOTS && screenshotName) await saveScreenshot(SCREENSHOTS, screenshotName);
+      if (screenshotName) await saveScreenshot(screenshotName, captureWindow);
       const attachments = shown.attachments.map(({ name, base64 }) => ({
         name,
         content: Buffer.from(base64, 'base64'),
@@ -171,6 +180,7 @@ export async function startThunderbird(preferences: Preferences = {}): Promise<T
     },
     compose: (draft) => send(draft, false),
     reply: (reply) => send(reply, true),
+    call,
     async stop() {
       marionette.close();
       await stop();

@@ -1,0 +1,221 @@
+/** Runs inside Thunderbird, with its privileges. thunderbird-add-in.ts calls these functions and describes their types. */
+import { configureIdentity, until } from './thunderbird-actions.mjs';
+
+const { AddonManager } = ChromeUtils.importESModule('resource://gre/modules/AddonManager.sys.mjs');
+const { MailServices } = ChromeUtils.importESModule('resource:///modules/MailServices.sys.mjs');
+const { getMarionetteCommandsActorProxy } = ChromeUtils.importESModule(
+  'chrome://remote/content/marionette/actors/MarionetteCommandsParent.sys.mjs',
+);
+
+const WINDOW_WIDTH = 1040;
+const WINDOW_HEIGHT = 480;
+
+const composers = [];
+
+const toolbarButton = (composer) => composer.document.querySelector('[id$="-composeAction-toolbarbutton"]');
+const popupBrowser = (composer) => composer.document.querySelector('.webextension-popup-browser');
+const localRoot = () => MailServices.accounts.localFoldersServer.rootFolder;
+
+function questionBrowser() {
+  return [...Services.wm.getEnumerator('mail:extensionPopup')]
+    .map((dialog) => dialog.document.getElementById('requestFrame'))
+    .find((browser) => browser?.currentURI?.filePath === '/confirm.html');
+}
+
+/** Extension pages run in another process. */
+function evaluate(browser, script, ...args) {
+  return getMarionetteCommandsActorProxy(() => browser.browsingContext).executeScript(script, args, {});
+}
+
+export async function install(base64, smtpPort) {
+  const path = PathUtils.join(PathUtils.profileDir, 'sealgate.xpi');
+  await IOUtils.write(path, Uint8Array.fromBase64(base64));
+  const installation = await AddonManager.getInstallForFile(await IOUtils.getFile(path));
+  const { id } = await installation.install();
+  const extension = await until('the extension', () => WebExtensionPolicy.getByID(id)?.extension);
+  await until('the background page', () => extension.backgroundState === 'running');
+  MailServices.accounts.defaultAccount.incomingServer.prettyName = 'Work';
+  MailServices.outgoingServer.defaultServer.QueryInterface(Ci.nsISmtpServer).port = smtpPort;
+  return extension.warnings;
+}
+
+export function addList(name, addresses) {
+  const book = MailServices.ab.getDirectory('jsaddrbook://abook.sqlite');
+  const template = Cc['@mozilla.org/addressbook/directoryproperty;1'].createInstance(Ci.nsIAbDirectory);
+  const list = book.addMailList(Object.assign(template, { isMailList: true, dirName: name }));
+  for (const primaryEmail of addresses) {
+    const card = Cc['@mozilla.org/addressbook/cardproperty;1'].createInstance(Ci.nsIAbCard);
+    list.addCard(book.addCard(Object.assign(card, { primaryEmail })));
+  }
+}
+
+async function track(open) {
+  open();
+  const composer = await until('the compose window', () =>
+    [...Services.wm.getEnumerator('msgcompose')].find(
+      (window) => !composers.includes(window) && window.composeEditorReady && toolbarButton(window),
+    ),
+  );
+  // At the edge of the screen, the popup opens over the window.
+  composer.resizeTo(WINDOW_WIDTH, WINDOW_HEIGHT);
+  composer.moveTo(composer.screen.availWidth - WINDOW_WIDTH, 0);
+  return composers.push(composer) - 1;
+}
+
+export async function compose(draft) {
+  const fields = Cc['@mozilla.org/messengercompose/composefields;1'].createInstance(Ci.nsIMsgCompFields);
+  for (const name of ['to', 'cc', 'bcc', 'subject']) fields[name] = draft[name] ?? '';
+  fields.body = draft.text;
+  const parameters = Cc['@mozilla.org/messengercompose/composeparams;1'].createInstance(
+    Ci.nsIMsgComposeParams,
+  );
+  parameters.composeFields = fields;
+  parameters.identity = await configureIdentity(draft);
+  parameters.format = Ci.nsIMsgCompFormat.PlainText;
+  const id = await track(() => MailServices.compose.OpenComposeWindowWithParams(null, parameters));
+  for (const [name, value] of Object.entries(draft.headers ?? {}))
+    composers[id].gMsgCompose.compFields.setHeader(name, value);
+  return id;
+}
+
+export async function save(id, kind) {
+  const composer = composers[id];
+  let isSaved = false;
+  composer.addEventListener('aftersave', () => {
+    isSaved = true;
+  });
+  await composer[`SaveAs${kind}`]();
+  await until('the message to be saved', () => isSaved && !composer.gSaveOperationInProgress);
+  const subject = composer.document.getElementById('msgSubject').value;
+  await close(id);
+  const find = () =>
+    MailServices.accounts.allFolders
+      .filter((folder) => folder.getFlag(Ci.nsMsgFolderFlags[`${kind}s`]))
+      .flatMap((folder) => [...folder.messages])
+      .find((message) => message.mime2DecodedSubject === subject);
+  const message = await until('the saved message', find);
+  return message.folder.getUriForMsg(message);
+}
+
+export function reopen(uri, type) {
+  const main = Services.wm.getMostRecentWindow('mail:3pane');
+  const { folder } = main.messenger.msgHdrFromURI(uri);
+  return track(() =>
+    main.ComposeMessage(Ci.nsIMsgCompType[type], Ci.nsIMsgCompFormat.Default, folder, [uri]),
+  );
+}
+
+export function edit(id, { from, ...fields }) {
+  composers[id].SetComposeDetails(fields);
+  if (from === undefined) return;
+  composers[id].MakeFromFieldEditable(true);
+  composers[id].document.getElementById('msgIdentity').value = from;
+}
+
+export function typeRecipient(id, text) {
+  const input = composers[id].document.getElementById('toAddrInput');
+  input.focus();
+  input.value = text;
+}
+
+export function readWindow(id) {
+  const composer = composers[id];
+  const fields = composer.gMsgCompose.compFields;
+  const names = [...fields.headerNames].filter((name) => name.startsWith('x-'));
+  return {
+    button: toolbarButton(composer).label,
+    headers: Object.fromEntries(names.map((name) => [name, fields.getHeader(name)])),
+    typedRecipient: composer.document.getElementById('toAddrInput').value,
+    isModified: composer.gContentChanged,
+  };
+}
+
+export async function openPopup(id) {
+  const composer = composers[id];
+  composer.focus();
+  toolbarButton(composer).click();
+  await until('the popup', () => popupBrowser(composer)?.closest('panel').state === 'open');
+}
+
+export async function closePopup(id) {
+  popupBrowser(composers[id]).closest('panel').hidePopup();
+  await until('the popup to close', () => !popupBrowser(composers[id]));
+}
+
+export function readPopup(id) {
+  return evaluate(popupBrowser(composers[id]), 'return document.body?.innerText');
+}
+
+export function click(id, elementId) {
+  const script = 'document.getElementById(arguments[0]).click()';
+  return evaluate(popupBrowser(composers[id]), script, elementId);
+}
+
+export function fill(id, elementId, value) {
+  const script = 'document.getElementById(arguments[0]).value = arguments[1]';
+  return evaluate(popupBrowser(composers[id]), script, elementId, value);
+}
+
+/** Resolves once the window has closed or the extension asks. */
+export async function send(id, command) {
+  const composer = composers[id];
+  await composer.checkEncryptionState();
+  await until('the key check', () => !composer.gCheckEncryptionStateCompletionIsPending);
+  composer.setTimeout(() => composer[command]());
+  await until('the message to be sent', () => composer.closed || questionBrowser());
+  return composer.closed;
+}
+
+export function readQuestion() {
+  return evaluate(questionBrowser(), "return document.getElementById('warnings')?.innerText");
+}
+
+export async function answer(id, choice) {
+  const composer = composers[id];
+  const browser = questionBrowser();
+  const script = 'setTimeout((button) => button.click(), 0, document.getElementById(arguments[0]))';
+  if (choice === 'close') browser.ownerDocument.defaultView.close();
+  else await evaluate(browser, script, choice);
+  await until('the question to close', () => !questionBrowser());
+  await until('the answer to take effect', () =>
+    choice === 'send' ? composer.closed : !composer.gWindowLocked,
+  );
+}
+
+export async function sendOutbox() {
+  await until('the Outbox', () =>
+    localRoot().getFolderWithFlags(Ci.nsMsgFolderFlags.Queue)?.getTotalMessages(false),
+  );
+  Services.wm.getMostRecentWindow('mail:3pane').SendUnsentMessages();
+}
+
+export async function close(id) {
+  if (!composers[id].closed) composers[id].close();
+  await until('the window to close', () => composers[id].closed);
+}
+
+export async function closeAll() {
+  for (const id of composers.keys()) await close(id);
+}
+
+/** A popup is a window of its own, so it is drawn over the compose window at its position. */
+export async function capture(id) {
+  const window = questionBrowser()?.ownerDocument.defaultView ?? composers[id];
+  const canvas = new window.OffscreenCanvas(window.innerWidth, window.innerHeight);
+  const context = canvas.getContext('2d');
+  const snapshot = ({ browsingContext }) =>
+    browsingContext.currentWindowGlobal.drawSnapshot(null, 1, 'white');
+  context.drawImage(await snapshot(window), 0, 0);
+  const popup = popupBrowser(window);
+  if (popup) {
+    const { left, top, width, height } = popup.getBoundingClientRect();
+    context.drawImage(await snapshot(popup), Math.round(left), Math.round(top));
+    context.strokeStyle = 'grey';
+    context.strokeRect(Math.round(left) - 0.5, Math.round(top) - 0.5, width + 1, height + 1);
+  }
+  return new Uint8Array(await (await canvas.convertToBlob()).arrayBuffer()).toBase64();
+}
+
+export function setPreference(name, value) {
+  Services.prefs.setIntPref(name, value);
+}

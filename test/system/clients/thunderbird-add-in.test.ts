@@ -1,0 +1,251 @@
+/** The extension that a gateway serves, in the real Thunderbird, from its button to what the recipient gets. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
+import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
+import { startThunderbird, type Thunderbird } from '#test/support/clients/thunderbird.ts';
+import {
+  type ComposeWindow,
+  installAddIn,
+  type NewMessage,
+  type ThunderbirdAddIn,
+} from '#test/support/clients/thunderbird-add-in.ts';
+import { type AddInClient, runAddInGateway } from '#test/support/gateway/add-in.ts';
+import { ALICE, type ClientStage, clientStage, PKCS12_PASSWORD, type SmimeUser } from './stage.ts';
+import { PAT, SAM } from './thunderbird-stage.ts';
+
+/** Signs in. Alice never does. */
+const BEA = 'bea@example.org';
+/** Has no key. */
+const TOM = 'tom@partner.example';
+const PRIVATE = 'alice@home.example';
+const SECRET = 'The price is 4711 euros.';
+const HEADER = 'x-sealgate-encrypt';
+const AUTOMATIC = 'Sealgate: automatic';
+const ENCRYPT = 'Sealgate: encrypt';
+
+let stage: ClientStage;
+let thunderbird: Thunderbird;
+let sam: SmimeUser;
+let client: AddInClient;
+let addIn: ThunderbirdAddIn;
+
+before(async () => {
+  const running = await runAddInGateway();
+  client = running;
+  stage = await clientStage(running.gateway);
+  sam = stage.issueCertificate(SAM);
+  await stage.importKey(sam.certificate);
+  thunderbird = await startThunderbird();
+  const xpi = Buffer.from(await (await fetch(`${client.base}sealgate.xpi`)).arrayBuffer());
+  addIn = await installAddIn(thunderbird, xpi, stage.gateway.insidePort);
+  assert.deepEqual(addIn.warnings, []);
+});
+afterEach(() => addIn?.closeWindows());
+after(async () => {
+  await thunderbird?.stop();
+  await stage?.remove();
+});
+
+const compose = (message: NewMessage): Promise<ComposeWindow> =>
+  addIn.compose({ from: ALICE, to: SAM, subject: 'Our offer', text: SECRET, ...message });
+
+async function pressEncrypt(window: ComposeWindow): Promise<void> {
+  await window.openPopup();
+  await window.waitForPopup(/rules decide/);
+  await window.click('encrypt');
+  await window.waitForPopup(/The gateway encrypts it/);
+  await window.closePopup();
+  await window.waitForButton(ENCRYPT);
+}
+
+const sendWithoutQuestion = (window: ComposeWindow, recipient = SAM): Promise<Buffer> =>
+  stage.nextMessage(recipient, async () => assert.equal(await window.send(), null));
+
+function assertEncrypted(message: Buffer, recipient = sam): void {
+  const keyFile = join(stage.gateway.folder, 'recipient.key');
+  writeFileSync(keyFile, recipient.key);
+  const decrypted = execFileSync('openssl', ['cms', '-decrypt', '-inkey', keyFile], { input: message });
+  assert.ok(!message.includes(SECRET));
+  assert.ok(decrypted.includes(SECRET));
+  assert.doesNotMatch(`${message}${decrypted}`, /sealgate-encrypt/i);
+}
+
+/** Freezes the portal, which then accepts connections but never responds. */
+async function withStoppedPortal(action: () => Promise<void>): Promise<void> {
+  const { pid } = readLockHolder(stage.gateway.layout.root, 'portal')!;
+  process.kill(pid, 'SIGSTOP');
+  try {
+    await action();
+  } finally {
+    process.kill(pid, 'SIGCONT');
+  }
+}
+
+describe('the Encrypt button', () => {
+  beforeEach(() => stage.publishRules({ choices: { otherMail: 'unchanged' } }));
+
+  it('encrypts the message of its own window, without sign-in, and keeps other header fields', async () => {
+    const other = await compose({ subject: 'Lunch' });
+    const window = await compose({ headers: { 'X-Project': 'Apollo' } });
+    await pressEncrypt(window);
+    await other.waitForButton(AUTOMATIC);
+    const delivered = await sendWithoutQuestion(window);
+    assert.match(delivered.toString(), /^X-Project: Apollo/im);
+    assertEncrypted(delivered);
+    assert.ok((await sendWithoutQuestion(other)).includes(SECRET));
+  });
+
+  it('stays on in a reopened draft and through the Outbox, but not in a forward', async () => {
+    const window = await compose({ subject: 'Unfinished' });
+    await pressEncrypt(window);
+    const saved = await window.save('Draft');
+    const forward = await addIn.reopen(saved, 'ForwardInline');
+    await forward.waitForButton(AUTOMATIC);
+    assert.deepEqual((await forward.read()).headers, {});
+    const draft = await addIn.reopen(saved, 'Draft');
+    assertEncrypted(await stage.nextMessage(SAM, () => draft.sendLater()));
+  });
+
+  it('stays on in a message from a template, or edited as new', async () => {
+    const window = await compose({ subject: 'Monthly' });
+    await pressEncrypt(window);
+    const saved = await window.save('Template');
+    for (const as of ['Template', 'EditAsNew'] as const) {
+      const copy = await addIn.reopen(saved, as);
+      await copy.waitForButton(ENCRYPT);
+      const { headers, isModified } = await copy.read();
+      assert.deepEqual({ headers, isModified }, { headers: { [HEADER]: 'yes' }, isModified: false });
+    }
+  });
+
+  it('is withdrawn for a private address, and the user is asked before sending', async () => {
+    const window = await compose({});
+    await pressEncrypt(window);
+    await window.edit({ from: PRIVATE });
+    await window.waitForButton('Sealgate: unavailable');
+    await window.openPopup();
+    await window.waitForPopup(/alice@home\.example does not send through the gateway/);
+    await window.screenshot('private account');
+    await window.closePopup();
+    assert.equal(await window.send(), `Sealgate cannot guarantee encryption for messages from ${PRIVATE}.`);
+    await window.answer('close');
+    await window.edit({ from: ALICE });
+    await window.waitForButton(ENCRYPT);
+  });
+
+  it("lets a message with Thunderbird's own encryption through", async () => {
+    const partner = 'eva@partner.example';
+    // The gateway has neither certificate.
+    const eva = stage.issueCertificate(partner);
+    await thunderbird.trustRoots(Buffer.concat(stage.roots));
+    for (const { pkcs12 } of [stage.issueCertificate(ALICE), eva])
+      await thunderbird.importPkcs12(pkcs12, PKCS12_PASSWORD);
+    const window = await compose({ to: partner, technology: 'S/MIME', encrypt: true });
+    await pressEncrypt(window);
+    assertEncrypted(await sendWithoutQuestion(window, partner), eva);
+  });
+
+  it('works while the portal is stopped', async () => {
+    await (await compose({})).waitForButton(AUTOMATIC);
+    await withStoppedPortal(async () => {
+      const window = await compose({});
+      await pressEncrypt(window);
+      assertEncrypted(await sendWithoutQuestion(window));
+    });
+  });
+});
+
+describe('the preview', () => {
+  before(async () => {
+    const window = await compose({ from: BEA });
+    await window.openPopup();
+    await window.waitForPopup(/Send code/);
+    await window.click('request-code');
+    await window.waitForPopup(/Code requested/);
+    await window.fill('code', '0000 0000');
+    await window.click('sign-in');
+    await window.waitForPopup(/The code is incorrect/);
+    await window.screenshot('sign-in');
+    // The popup closes while she reads her mail.
+    await window.closePopup();
+    const code = await client.awaitCode(BEA);
+    await window.openPopup();
+    await window.waitForPopup(/Send code/);
+    await window.fill('code', code);
+    await window.click('sign-in');
+    await window.waitForPopup(/Signed in as bea@example\.org/);
+    await addIn.closeWindows();
+  });
+  beforeEach(() => stage.publishRules());
+
+  it('shows what each recipient then gets, also the members of a list', async () => {
+    const gnupg = await stage.addOpenpgpUser(PAT, 'future-default');
+    await addIn.addList('Purchasing', [PAT, TOM]);
+    const to = `"Doe, Sam" <${SAM}>, Purchasing <Purchasing>`;
+    const window = await compose({ from: BEA, to, cc: ALICE });
+    await window.waitForButton('Sealgate: 2 of 3 encrypted');
+    await window.openPopup();
+    const rows = `${SAM} Encrypted with S/MIME ${PAT} Encrypted with OpenPGP ${TOM} Not encrypted ${ALICE} Internal`;
+    await window.waitForPopup(new RegExp(rows));
+    await window.screenshot('preview');
+    await addIn.setDarkMode(true);
+    await window.screenshot('preview dark');
+    await addIn.setDarkMode(false);
+    await window.closePopup();
+    const earlier = new Set(stage.gateway.delivered);
+    assert.equal(await window.send(), null);
+    const received = async (recipient: string): Promise<Buffer> =>
+      (await stage.gateway.arrival(recipient, (mail) => !earlier.has(mail))).raw;
+    assertEncrypted(await received(SAM));
+    const [armour = ''] =
+      /-----BEGIN PGP MESSAGE.*END PGP MESSAGE-----/s.exec(`${await received(PAT)}`) ?? [];
+    assert.ok(gnupg.run(['--skip-verify', '--decrypt'], Buffer.from(armour)).includes(SECRET));
+    assert.ok((await received(TOM)).includes(SECRET));
+  });
+
+  it('follows the recipients without disturbing the user, and never names one in Bcc', async () => {
+    const window = await compose({ from: BEA, cc: TOM });
+    await window.typeRecipient('half-typed');
+    await window.waitForButton('Sealgate: 1 of 2 encrypted');
+    const { headers, typedRecipient } = await window.read();
+    assert.deepEqual([headers[HEADER], typedRecipient], [`previewed; except=${TOM}`, 'half-typed']);
+    await window.edit({ cc: '', bcc: TOM });
+    await window.waitForButton('Sealgate: 2 of 2 encrypted');
+    assert.equal((await window.read()).headers[HEADER], 'previewed');
+  });
+
+  it('asks before sending a message that would bounce', async () => {
+    await stage.publishRules({ choices: { withoutKey: 'bounce' } });
+    const window = await compose({ from: BEA, cc: TOM, subject: '[secure] Our offer' });
+    await window.waitForButton('Sealgate: will bounce');
+    assert.equal(await window.send(), `The message will bounce for: ${TOM}`);
+    await window.screenshot('question');
+    await window.answer('cancel');
+    await window.edit({ cc: '' });
+    assertEncrypted(await sendWithoutQuestion(window));
+  });
+
+  it('asks before sending if a lock has gone, also in a reopened draft', async () => {
+    const window = await compose({ from: BEA, subject: 'Saved with a lock' });
+    await window.waitForButton('Sealgate: 1 of 1 encrypted');
+    const saved = await window.save('Draft');
+    await stage.publishRules({ choices: { otherMail: 'unchanged' } });
+    const draft = await addIn.reopen(saved, 'Draft');
+    await draft.waitForButton('Sealgate: 0 of 1 encrypted');
+    assert.equal(await draft.send(), `Encryption is no longer guaranteed for: ${SAM}`);
+    assert.ok((await stage.nextMessage(SAM, () => draft.answer('send'))).includes(SECRET));
+  });
+
+  it('keeps its lock, and does not block sending, if the portal stops and the rules change', async () => {
+    const window = await compose({ from: BEA });
+    await window.waitForButton('Sealgate: 1 of 1 encrypted');
+    await withStoppedPortal(async () => {
+      await stage.publishRules({ choices: { otherMail: 'unchanged' } });
+      await window.edit({ subject: 'Our new offer' });
+      assertEncrypted(await sendWithoutQuestion(window));
+    });
+  });
+});
