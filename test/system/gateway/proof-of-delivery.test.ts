@@ -69,6 +69,13 @@ before(async () => {
   const routes = [
     // Only servers named in the routes may be on this machine.
     { domain: PARTNER, host: `mx:${PARTNER}`, port: server.port },
+    {
+      domain: 'fallback@relayed.example',
+      host: '127.0.0.1',
+      port: relay.port,
+      tls: 'verified',
+      tlsMethod: true,
+    },
     { domain: 'relayed.example', host: '127.0.0.1', port: relay.port, tls: 'none' },
   ];
   stage = await webmailStage({
@@ -81,6 +88,7 @@ before(async () => {
   const ownRules = [
     proofRule('stamped', { do: 'nothing' }, 'required'),
     proofRule('held', { do: 'hold' }),
+    proofRule('fallback', { do: 'encrypt', methods: ['tls', 'webmail'], otherwise: 'hold' }),
     proofRule('linked', { do: 'linkFiles', above: 0.1 }),
   ] as Rule[];
   const getVersion = async () => (await gateway.admin.query<{ version: number }>('policy.state')).version;
@@ -225,6 +233,12 @@ describe('a proof of delivery', () => {
     });
   });
 
+  it('states the method that replaced verified TLS', async () => {
+    const { id, spoolId } = await send('Results', ['fallback@relayed.example']);
+    assert.equal((await awaitProofs(id))[0]?.statement.protection.method, 'webmail');
+    await awaitTrace(spoolId, /verified TLS failed/);
+  });
+
   it('follows a release past the rule that asked for it', async () => {
     const { id } = await send('Review', ['held@relayed.example']);
     const listQuarantined = () => gateway.admin.query<QuarantineRow[]>('queue.held');
@@ -254,7 +268,7 @@ describe('a proof of delivery', () => {
     const emails = gateway.delivered.filter(({ text }) => isProofEmail(text));
     assert.deepEqual(
       emails.map(({ recipients }) => recipients.join()),
-      Array(7).fill(ALICE),
+      Array(8).fill(ALICE),
     );
   });
 });
