@@ -17,6 +17,7 @@ import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
 import { cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { freePort } from '#test/support/free-port.ts';
+import { addInClient } from '#test/support/gateway/add-in.ts';
 import {
   extractPdf,
   extractPdfPassword,
@@ -213,5 +214,26 @@ describe('an IP address that has tried too many passwords', () => {
     const met: number[] = [];
     while (!met.includes(429) && met.length < 3) met.push(await guess(standbyPortal, targets[4]!));
     assert.equal(met.at(-1), 429, `${met}`);
+  });
+});
+
+describe('the mail add-in', () => {
+  it("has the same manifest on both gateways, which accept each other's tokens", async () => {
+    await cluster.whole(standby);
+    await voter.admin.mutate('addIn.setPreview', { enabled: true });
+    const onVoter = addInClient(voter, `${voterPortal}/add-in/`);
+    const onStandby = addInClient(standby, `${standbyPortal}/add-in/`);
+    for (const { post } of [onVoter, onStandby]) {
+      const isOn = async () =>
+        /"preview":true/.test(await (await post('status', { domain: 'example.org' })).text());
+      await until(isOn, WITHIN_MS, () => cluster.output());
+    }
+    const [first, second] = await Promise.all(
+      [onVoter, onStandby].map(async ({ base }) => (await fetch(`${base}outlook.xml`)).text()),
+    );
+    assert.ok(first?.includes(`${PUBLIC}/add-in/`));
+    assert.equal(first, second);
+    const { recipients } = await onStandby.preview(await onVoter.signIn(alice), { from: alice, to: [KNOWN] });
+    assert.deepEqual(recipients, [{ address: KNOWN, result: 'pdf' }]);
   });
 });

@@ -13,6 +13,7 @@ export const BENCHMARKS: Record<string, () => Promise<{ bench(): Promise<Result[
   pdf: () => import('./pdf.ts'),
   'admin-page': () => import('./admin-page.ts'),
   portal: () => import('./portal.ts'),
+  'add-in': () => import('./add-in.ts'),
   webmail: () => import('./webmail.ts'),
   'webmail-page': () => import('./webmail-page.ts'),
   'slow-disk': () => import('./slow-disk.ts'),

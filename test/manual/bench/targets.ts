@@ -143,6 +143,8 @@ const TARGETS: readonly Target[] = [
   less('P40', 'checkout', 0.6, 0.3),
   less('P40', 'empty Node.js', 8, 5),
   less('P40', '', 0.4, 0.25),
+  // The mail add-in's preview, in milliseconds.
+  less('P41', '', 100, 50),
   // Takeover of a dead gateway's messages, with 15 s leases.
   less('R9', '', 25, 20),
 ];

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Draft, Preview } from '#node/partners/add-in/port.ts';
 import { freePort } from '../free-port.ts';
-import { decodeQuotedPrintable } from './mail-catcher.ts';
+import { type CapturedMail, decodeQuotedPrintable } from './mail-catcher.ts';
 import { addOurDomain } from './our-domain.ts';
 import { type Gateway, runGateway } from './run-gateway.ts';
 import { until } from './until.ts';
@@ -21,7 +21,10 @@ export interface AddInClient {
 
 export const EMPTY_DRAFT = { to: [], cc: [], bcc: [], subject: 'Hello', encrypt: false } as const;
 
-export function addInClient(gateway: Pick<Gateway, 'delivered' | 'output'>, base: string): AddInClient {
+export function addInClient(
+  gateway: { readonly delivered: readonly Pick<CapturedMail, 'recipients' | 'text'>[]; output(): string },
+  base: string,
+): AddInClient {
   const post: AddInClient['post'] = (name, body, token) =>
     fetch(`${base}api/${name}`, {
       method: 'POST',

@@ -1,0 +1,144 @@
+/** What the portal serves of the mail add-in, and from when. */
+import assert from 'node:assert/strict';
+import { afterEach, beforeEach, it } from 'node:test';
+import { Script } from 'node:vm';
+import { fromBufferPromise } from 'yauzl';
+import { LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
+import { pdfPolicySchema, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
+import { addInService } from '#node/admin/features/mail/add-in/add-in-service.ts';
+import { publishedFindings } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
+import { perform, recordSetting } from '#node/admin/server/api/service-deps.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { type AddInStage, addInStage } from './add-in-stage.ts';
+
+const PORTAL = "https://secure.example.org/a&b's";
+const BASE = `${PORTAL}/add-in/`;
+const WELL_KNOWN = '/.well-known/microsoft-officeaddins-allowed.json';
+
+let stage: AddInStage;
+
+beforeEach(async () => {
+  stage = await addInStage();
+});
+afterEach(() => stage.stop());
+
+const get = (path: string) => stage.app.inject(path.startsWith('/') ? path : `/add-in/${path}`);
+const getStatus = async (domain: string) => (await stage.post('status', { domain })).json();
+
+const setPortalUrl = () =>
+  recordSetting(
+    stage.parts,
+    pdfPolicySetting,
+    pdfPolicySchema.parse({ portalUrl: PORTAL, singleSignIn: false }),
+    stage.by(),
+  );
+const raiseFormat = () =>
+  perform(
+    stage.parts,
+    logFormatDecider,
+    LOG_FORMAT_STREAM,
+    { type: 'RaiseLogFormat', format: 5 },
+    stage.by(),
+  );
+
+async function offer(): Promise<void> {
+  await setPortalUrl();
+  await raiseFormat();
+}
+
+it('offers nothing until every gateway knows the header field, and no preview until it is turned on', async () => {
+  await setPortalUrl();
+  const paths = ['', 'outlook.xml', 'sealgate.xpi', 'core/texts.json', WELL_KNOWN];
+  for (const path of paths) assert.equal((await get(path)).statusCode, 404, path);
+  assert.deepEqual(await getStatus('example.org'), { button: false, preview: false });
+  await raiseFormat();
+  for (const path of paths) assert.equal((await get(path)).statusCode, 200, path);
+  assert.deepEqual(await getStatus('Example.ORG'), { button: true, preview: false });
+  assert.equal((await stage.post('code', { address: 'alice@example.org' })).status, 404);
+  await stage.setPreview(true);
+  assert.deepEqual(await getStatus('example.org'), { button: true, preview: true });
+  assert.deepEqual(await getStatus('stranger.example'), { button: false, preview: false });
+});
+
+it('serves every file that the manifest names, and nothing outside its folders', async () => {
+  await offer();
+  const { body } = await get('outlook.xml');
+  assert.doesNotMatch(body, /\{\{|a&b/);
+  const paths = [...body.matchAll(/"https:\/\/secure\.example\.org\/a&amp;b&#39;s\/add-in\/(.*?)"/g)];
+  assert.ok(paths.length > 10);
+  for (const [, path = ''] of paths) assert.equal((await get(path)).statusCode, 200, path);
+  for (const path of ['thunderbird/background.js', 'core/..%2f..%2fport.ts', 'constructor'])
+    assert.equal((await get(path)).statusCode, 404, path);
+});
+
+it('gives classic Outlook one script that needs no other', async () => {
+  await offer();
+  assert.deepEqual((await get(WELL_KNOWN)).json(), { allowed: [`${BASE}outlook/events.js`] });
+  const handlers: string[] = [];
+  const Office = { onReady: () => {}, actions: { associate: (name: string) => handlers.push(name) } };
+  new Script((await get('outlook/events.js')).body).runInNewContext({ Office });
+  const named = [...(await get('outlook.xml')).body.matchAll(/FunctionName(?:="|>)(\w+)/g)].map(
+    ([, name]) => name,
+  );
+  assert.deepEqual(new Set(handlers), new Set(named));
+});
+
+it("lets only Outlook and the organisation's own sites frame the pane", async () => {
+  await offer();
+  const policy = String((await get('outlook/pane.html')).headers['content-security-policy']);
+  assert.match(policy, /script-src 'self' https:\/\/appsforoffice\.microsoft\.com/);
+  assert.match(policy, /frame-ancestors https:\/\/\*\.office\.com .* https:\/\/\*\.example\.org$/);
+});
+
+it('packs the extension with the core, its texts and its update URL', async () => {
+  await offer();
+  const files = new Map<string, string>();
+  const zip = await fromBufferPromise((await get('sealgate.xpi')).rawPayload);
+  for await (const entry of zip.eachEntry())
+    files.set(entry.fileName, (await (await zip.openReadStreamPromise(entry)).toArray()).join(''));
+  const {
+    background,
+    version,
+    browser_specific_settings: settings,
+  } = JSON.parse(files.get('manifest.json')!);
+  for (const script of background.scripts) new Script(files.get(script)!);
+  assert.deepEqual(Object.keys(JSON.parse(files.get('core/texts.json')!)), ['en', 'de', 'nl', 'fr']);
+  assert.equal(settings.gecko.update_url, `${BASE}updates.json`);
+  assert.deepEqual((await get('updates.json')).json(), {
+    addons: { [settings.gecko.id]: { updates: [{ version, update_link: `${BASE}sealgate.xpi` }] } },
+  });
+});
+
+it('answers the API from any origin, also with an error', async () => {
+  const headers = { 'sec-fetch-site': 'cross-site', 'content-type': 'application/json' };
+  const url = '/add-in/api/preview';
+  const preflight = await stage.app.inject({
+    method: 'OPTIONS',
+    url,
+    headers: { 'sec-fetch-site': 'cross-site' },
+  });
+  assert.equal(preflight.statusCode, 204);
+  assert.match(String(preflight.headers['access-control-allow-headers']), /Authorization/);
+  const response = await stage.app.inject({ method: 'POST', url, headers, body: '{' });
+  assert.deepEqual([response.statusCode, response.json()], [400, { error: 'invalid' }]);
+  assert.equal(response.headers['access-control-allow-origin'], '*');
+  assert.equal((await stage.app.inject({ method: 'POST', url: '/add-in/', headers })).statusCode, 403);
+});
+
+it('names what is missing, and raises an alert while the preview is on but cannot work', async () => {
+  function check(portal?: object): [problem: string | null, hasAlert: boolean] {
+    const deps = { ...stage.parts, settings: settingsSchema.parse({ portal }) };
+    const hasAlert = publishedFindings(deps).some(({ code }) => code === 'add-in-unavailable');
+    return [addInService(deps).status().problem, hasAlert];
+  }
+  const behindProxy = { behindTls: true };
+  assert.deepEqual(check(), ['off', false]);
+  assert.deepEqual(check(behindProxy), ['noUrl', false]);
+  await setPortalUrl();
+  assert.deepEqual(check(behindProxy), ['logFormat', false]);
+  await stage.setPreview(true);
+  await raiseFormat();
+  assert.deepEqual(check(), ['off', true]);
+  assert.deepEqual(check({ address: '0.0.0.0' }), ['noCertificate', true]);
+  assert.deepEqual(check(behindProxy), [null, false]);
+});
