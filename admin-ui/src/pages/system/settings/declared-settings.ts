@@ -29,6 +29,16 @@ export const FILE_SETTINGS = [
 /** The on/off settings in the event log. */
 export const SWITCHES = [
   {
+    name: 'addInPreview',
+    page: 'settings',
+    read: 'addIn.previewSettings',
+    change: 'addIn.setPreview',
+    needsReason: false,
+    query: trpc.addIn.previewSettings,
+    useValue: () => useQuery(trpc.addIn.previewSettings.queryOptions(undefined, { select: (data) => data.enabled })),
+    set: (value: boolean, reason: string) => api.addIn.setPreview.mutate({ enabled: value, reason }),
+  },
+  {
     name: 'ownerNotices',
     page: 'expiring',
     read: 'certificates.ownerNotices',
