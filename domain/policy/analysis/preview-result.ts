@@ -1,4 +1,4 @@
-/** What a sender is told about each recipient before sending (docs/reference/mail-add-in.md). It names no rule. Pure. */
+/** The result that a sender sees for each recipient before sending (docs/reference/mail-add-in.md). It names no rule. Pure. */
 
 import type { Method } from '../facts.ts';
 import type { RecipientPlan } from '../planning/plan.ts';

@@ -11,6 +11,7 @@ import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { lazyDocumentProcesses } from '#node/formats/inspection/lazy-processes.ts';
 import { importDemoPartner } from '#node/mail/bootstrap/demo-partner.ts';
 import { ensureInitialState } from '#node/mail/bootstrap/initial-state.ts';
+import { createAddInBackend } from '#node/mail/protect/add-in/add-in-backend.ts';
 import { cloudServersJob } from '#node/mail/protect/cloud/publish-cloud.ts';
 import { withArrivalRecording } from '#node/mail/protect/cloud/record-arrival.ts';
 import { issueUploadLinks } from '#node/mail/protect/contact/upload-links.ts';
@@ -162,7 +163,8 @@ export const start: StartProcess = async (context) => {
     },
     log,
   );
-  const portal = settings.portal ? await startPortalBackend({ ...deps, handleRequest }) : null;
+  const addInPorts = { ...deps, handleRequest, write: createSystemMailWriter(deps) };
+  const portal = settings.portal ? await startPortalBackend(deps, createAddInBackend(addInPorts)) : null;
   const webmail = await startWebmail(deps);
   const onFault = (error: Error): void => log.error({ error: error.message }, 'fault');
   shutdown.add(await serveHeartbeat(layout.protectHeartbeatSocket, onFault));

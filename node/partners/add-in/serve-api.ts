@@ -8,7 +8,7 @@ import { ADD_IN_REQUESTS, type AddInBackend, type AddInRefusal } from './port.ts
 
 export const ADD_IN_API_PREFIX = '/add-in/api/';
 
-const BODY_BYTES_MAX = 128 * 1024; // A draft with too many recipients should be told so.
+const BODY_BYTES_MAX = 128 * 1024; // Large enough that a draft with too many recipients gets its own error.
 
 const STATUS_CODES: Readonly<Record<AddInRefusal['error'], number>> = {
   invalid: 400,

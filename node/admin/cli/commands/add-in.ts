@@ -1,11 +1,11 @@
 /** `sealgate add-in`: the add-in for Outlook and Thunderbird. */
 import type { AddInProblem } from '#domain/admin/configuration-check/configuration-check.ts';
 import texts from '#locales/en/admin/system.json' with { type: 'json' };
-import { arg, type Commands, command, reason } from '../core/command.ts';
+import { arg, type Commands, command, optionalReason } from '../core/command.ts';
 import { oneOf } from '../core/values.ts';
 
 const REMEDIES: Readonly<Record<AddInProblem, string>> = {
-  off: 'config set portal.address 0.0.0.0',
+  off: "config set portal '{address: 0.0.0.0, port: 8443}'",
   noUrl: 'pdf set-policy',
   loopbackUrl: 'pdf set-policy',
   logFormat: 'add-in preview on',
@@ -37,7 +37,7 @@ export const commands: Commands = {
     summary: 'Turn the preview for senders on or off',
     details: 'Turning it off signs out all users. The Encrypt button works either way.',
     args: { state: arg(oneOf(['on', 'off'])) },
-    options: { reason },
+    options: { reason: optionalReason },
     async run({ api, print }, { state, reason }) {
       const enabled = state === 'on';
       await api.addIn.setPreview.mutate({ enabled, reason });

@@ -1,9 +1,8 @@
-/** Starts the back ends of the portal and the mail add-in in the `protect` process. */
+/** Starts the portal's back end in the `protect` process. Its socket also serves the mail add-in. */
 
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { createSpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
-import { type AddInPorts, createAddInBackend } from '#node/mail/protect/add-in/add-in-backend.ts';
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
 import { createSystemMailWriter, type SystemMailSigner } from '#node/mail/protect/notices/system-mail.ts';
 import { ADD_IN_REQUESTS, type AddInBackend } from '#node/partners/add-in/port.ts';
@@ -47,11 +46,11 @@ const REQUESTS: RequestSchemas<PortalBackend> = {
   }),
 };
 
-type Deps = ProtectContext &
-  Pick<BackendDeps, 'ledger' | 'keys' | 'pdfKeys' | 'sms' | 'outbox'> &
-  Omit<AddInPorts, 'write'> & { readonly signSystemMail: SystemMailSigner };
+interface Deps extends ProtectContext, Pick<BackendDeps, 'ledger' | 'keys' | 'pdfKeys' | 'sms' | 'outbox'> {
+  readonly signSystemMail: SystemMailSigner;
+}
 
-export async function startPortalBackend(deps: Deps): Promise<RunningProcess> {
+export async function startPortalBackend(deps: Deps, addIn: AddInBackend): Promise<RunningProcess> {
   const { layout, node, log } = deps;
   const spool = await openPartnerSpool(deps, {
     incoming: layout.portalBackendIncoming,
@@ -60,12 +59,11 @@ export async function startPortalBackend(deps: Deps): Promise<RunningProcess> {
   });
   const replicator = createSpoolReplicator(layout, node, log);
   const submit = createReplySubmitter({ ...deps, spool, folder: layout.portalReady, replicator });
-  const write = createSystemMailWriter(deps);
-  const backend = createPortalBackend({ ...deps, submit, write });
+  const backend = createPortalBackend({ ...deps, submit, write: createSystemMailWriter(deps) });
   const server = await startIpcServer<PortalBackend & AddInBackend>(layout.portalSocket, {
     calls: {
       ...validatedCalls<PortalBackend>(REQUESTS, backend),
-      ...validatedCalls<AddInBackend>(ADD_IN_REQUESTS, createAddInBackend({ ...deps, write })),
+      ...validatedCalls<AddInBackend>(ADD_IN_REQUESTS, addIn),
     },
     onError: (error, method) =>
       log.error(
