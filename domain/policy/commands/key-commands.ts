@@ -14,11 +14,16 @@ const KEY_COMMANDS: Readonly<Record<string, readonly SignMethod[]>> = {
   send_keys_pgp: ['openpgp'],
 };
 
-/** Requests a proof of delivery. */
-export const PROOF_COMMAND = 'proof';
+/** Requests a proof of delivery. The name differs from the word, because an older rule set may have its own command `proof`. */
+export const PROOF_COMMAND = 'proof_of_delivery';
+
+const DEFAULT_WORDS: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(Object.keys(KEY_COMMANDS).map((name) => [name, name])),
+  [PROOF_COMMAND]: 'proof',
+};
 
 /** The names by which rules refer to these commands. */
-export const BUILT_IN_COMMANDS: readonly string[] = [...Object.keys(KEY_COMMANDS), PROOF_COMMAND];
+export const BUILT_IN_COMMANDS: readonly string[] = Object.keys(DEFAULT_WORDS);
 
 /** Commands as a rule set defines them: each name maps to the word, or the alternative words, that senders type. */
 export type ConfiguredCommands = Readonly<Record<string, string | readonly string[]>>;
@@ -32,8 +37,11 @@ export function effectiveCommands(configured: ConfiguredCommands): Record<string
     ([command, words]) => [command, [words].flat().map(normalizeCommand)] as const,
   );
   const customWords = new Set(custom.flatMap(([, words]) => words));
-  const builtIn = BUILT_IN_COMMANDS.filter((word) => !customWords.has(word));
-  return { ...Object.fromEntries(builtIn.map((word) => [word, [word]])), ...Object.fromEntries(custom) };
+  const builtIn = Object.entries(DEFAULT_WORDS).filter(([, word]) => !customWords.has(word));
+  return {
+    ...Object.fromEntries(builtIn.map(([name, word]) => [name, [word]])),
+    ...Object.fromEntries(custom),
+  };
 }
 
 /** Warns about words that cannot be written in braces, and about words that trigger two commands. */

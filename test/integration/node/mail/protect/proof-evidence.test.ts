@@ -73,7 +73,10 @@ describe('the command {proof}', () => {
   });
 
   it('can be renamed, and is ignored in mail from outside', async () => {
-    await stage.publish({ commands: { proof: 'nachweis' }, rules: [always(NOTHING)] });
+    await stage.publish({
+      commands: { proof_of_delivery: 'nachweis', proof: 'proof' },
+      rules: [always(NOTHING)],
+    });
     assert.deepEqual(await listProved(stage.send(compose('{nachweis}'), [bob])), [bob]);
     assert.deepEqual(await listProved(stage.send(compose('{proof}'), [bob])), []);
     const reply = stage.send(compose('Re: {nachweis} Offer'), [alice], alice, 'outside');
