@@ -17,7 +17,8 @@ const KEY_COMMANDS: Readonly<Record<string, readonly SignMethod[]>> = {
 /** Requests a proof of delivery. The name differs from the word, because an older rule set may have its own command `proof`. */
 export const PROOF_COMMAND = 'proof_of_delivery';
 
-const DEFAULT_WORDS: Readonly<Record<string, string>> = {
+/** The word of each built-in command, unless a rule set gives it others. */
+export const DEFAULT_WORDS: Readonly<Record<string, string>> = {
   ...Object.fromEntries(Object.keys(KEY_COMMANDS).map((name) => [name, name])),
   [PROOF_COMMAND]: 'proof',
 };

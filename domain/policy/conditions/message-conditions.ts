@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import { compilePatterns, compileSubstring } from '#domain/formats/patterns/pattern.ts';
 import { FIELD_NAME } from '../actions.ts';
-import { BUILT_IN_COMMANDS } from '../commands/key-commands.ts';
+import { BUILT_IN_COMMANDS, DEFAULT_WORDS } from '../commands/key-commands.ts';
 import { AUTH_RESULTS, type AuthResult, type CheckResults } from '../mail-authentication.ts';
 import { reason } from '../reasons.ts';
 import { attachment } from './attachment-condition.ts';
@@ -96,7 +96,7 @@ const command: ConditionDefinition<string> = {
   describeValue: ({ commands }) => [...commands].join(', '),
   problems: (operand, { commands }) =>
     Object.hasOwn(commands, operand) ? [] : [reason('problem.unknownCommand', { name: operand })],
-  field: { type: 'command', own: BUILT_IN_COMMANDS },
+  field: { type: 'command', own: BUILT_IN_COMMANDS, defaultWords: DEFAULT_WORDS },
   begin: '',
 };
 

@@ -22,7 +22,8 @@ export function CommandsEditor({ value: commands, onChange }: FieldProps<Command
   const form = useForm({ word: '' });
   const { word } = form.values;
   const { field } = useConditionKinds().command;
-  const builtIn: readonly string[] = field.type === 'command' ? field.own : [];
+  const defaultWords = field.type === 'command' ? field.defaultWords : {};
+  const builtIn = Object.keys(defaultWords);
   const isValid = COMMAND_NAME.test(word) && !Object.hasOwn(commands, word) && !builtIn.includes(word);
   const customCommands = Object.entries(commands).filter(([name]) => !builtIn.includes(name));
   const add = form.onSubmit(() => {
@@ -35,14 +36,14 @@ export function CommandsEditor({ value: commands, onChange }: FieldProps<Command
       <Hint>
         {t('commands.text')} {t('commands.several')}
       </Hint>
-      {builtIn.map((name) => (
+      {Object.entries(defaultWords).map(([name, defaultWord]) => (
         <CommandRow
           key={name}
           name={name}
-          keywords={commands[name] ?? name}
+          keywords={commands[name] ?? defaultWord}
           onChange={(keywords) => {
             const { [name]: _, ...others } = commands;
-            onChange(keywords === name ? others : { ...commands, [name]: keywords });
+            onChange(keywords === defaultWord ? others : { ...commands, [name]: keywords });
           }}
         >
           <Hint>{t(`commands.own.${name}`)}</Hint>
