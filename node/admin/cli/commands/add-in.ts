@@ -9,7 +9,7 @@ const REMEDIES: Readonly<Record<AddInProblem, string>> = {
   noUrl: 'pdf set-policy',
   loopbackUrl: 'pdf set-policy',
   logFormat: 'add-in preview on',
-  loopback: 'config set portal.address 0.0.0.0',
+  loopback: 'config set portal',
   noCertificate: 'system certificates',
   mismatch: 'system certificates',
   untrusted: 'system certificates',
