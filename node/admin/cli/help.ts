@@ -93,7 +93,6 @@ export function overviewHelp(): string {
   });
   return joinLines(
     'Usage: sealgate TOPIC [COMMAND] [OPTIONS]',
-    '',
     groups,
     'Run "sealgate TOPIC --help" for the commands of a topic, or "sealgate help" to list them all.',
     'Common options: --config FILE, --data DIR, --json. "sealgate --version" prints the version.',

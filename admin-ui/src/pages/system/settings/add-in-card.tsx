@@ -1,8 +1,10 @@
 /** The download URLs of the mail add-in, and what it still needs. */
+
 import { Anchor, DataList } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
+import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
-import { trpc } from '#ui/api/query-client.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { Card } from '#ui/components/layout.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
@@ -15,6 +17,11 @@ export function AddInCard() {
   const isAllowed = useCan()('addIn.status');
   const { data, error } = useQuery(trpc.addIn.status.queryOptions(undefined, { enabled: isAllowed }));
   const preview = useQuery(trpc.addIn.previewSettings.queryOptions(undefined, { enabled: isAllowed }));
+  const isPreviewOn = preview.data?.enabled;
+  useEffect(() => {
+    // Turning the preview on may raise the log format, which the add-in waits for.
+    if (isPreviewOn) void invalidate(trpc.addIn.status);
+  }, [isPreviewOn]);
   if (!isAllowed) return null;
   const downloads = data?.downloads;
   return (
@@ -22,7 +29,7 @@ export function AddInCard() {
       <BodyText>{t('addIn.lead')}</BodyText>
       <ErrorNotice error={error} />
       {data?.problem && (
-        <Notice tone={preview.data?.enabled ? 'warn' : 'calm'}>{t(`addIn.problem.${data.problem}`)}</Notice>
+        <Notice tone={isPreviewOn ? 'warn' : 'calm'}>{t(`addIn.problem.${data.problem}`)}</Notice>
       )}
       {downloads && (
         <DataList labelWidth={160}>
