@@ -17,6 +17,7 @@ import { commandFacts } from '#domain/policy/commands/subject-commands.ts';
 import type {
   ClientFacts,
   DelegateFacts,
+  EncryptionDemand,
   FailedLookup,
   FromSigners,
   MailFacts,
@@ -101,9 +102,8 @@ export function classifyMessage(
   // Ignore commands in a redirected message too, because its author is external.
   const acceptsCommands = mail.header.session.zone !== 'outside' && !wasForwarded(mail.entity.header);
   const commandWords = acceptsCommands ? properties.commandCandidates : [];
-  const demanded =
-    mail.header.session.zone === 'inside' ? parseEncryptionDemand(mail.entity.header) : undefined;
-  const demand = demanded && { ...demanded, isCommand: demanded.isCommand && acceptsCommands };
+  const visibleRecipients = findVisibleRecipients(mail.entity.header);
+  const demand = findEncryptionDemand(mail, visibleRecipients, acceptsCommands);
   const hasAbsentRecipient = participants.recipients.some(({ absent }) => absent);
   const addressed = new Set(
     hasAbsentRecipient ? participants.recipients.map(({ address }) => addressKey(address)) : [],
@@ -122,7 +122,23 @@ export function classifyMessage(
         buildRecipientFacts(recipient, addressed),
       ]),
     ),
-    visibleRecipients: findVisibleRecipients(mail.entity.header),
+    visibleRecipients,
+  };
+}
+
+/** The result is recorded with the decision, so it names only envelope recipients. */
+function findEncryptionDemand(
+  { header: { session, envelope }, entity }: ParsedMail,
+  visibleRecipients: ReadonlySet<string>,
+  acceptsCommands: boolean,
+): EncryptionDemand | undefined {
+  const demand = session.zone === 'inside' ? parseEncryptionDemand(entity.header) : undefined;
+  if (!demand) return undefined;
+  const recipients = new Set(envelope.recipients.map(({ address }) => addressKey(address)));
+  return {
+    isCommand: demand.isCommand && acceptsCommands,
+    exceptions: recipients.intersection(demand.exceptions),
+    visibleRecipients: recipients.intersection(visibleRecipients),
   };
 }
 

@@ -96,15 +96,17 @@ export interface FromSigners extends Readonly<Partial<Record<SignMethod, string>
   readonly publicSigners: PublicSigners;
 }
 
-/** Facts about the message. `header` returns the decoded values of a field, in order. */
 /** What the header field of the Encrypt button or of the preview demands (domain/mail/encrypt-header.ts). */
 export interface EncryptionDemand {
   /** It also counts as the subject command `secure`. */
   readonly isCommand: boolean;
   /** The address keys of the recipients who may get the message unencrypted. */
   readonly exceptions: ReadonlySet<string>;
+  /** The address keys of the recipients who are in To or Cc. */
+  readonly visibleRecipients: ReadonlySet<string>;
 }
 
+/** Facts about the message. `header` returns the decoded values of a field, in order. */
 export interface MailFacts {
   readonly zone: Zone;
   readonly listener: string;

@@ -4,13 +4,14 @@
  * that does not help, the message bounces. Pure.
  */
 
-import { addressKey } from '#domain/formats/address/address.ts';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
 import type { MailFacts, RecipientFacts } from '../facts.ts';
 import { reason } from '../reasons.ts';
 import type { CompiledRuleSet } from '../rules/compile.ts';
-import { bounceOrQuarantine, type RecipientPlan } from './plan.ts';
-import { leavesUnencrypted, withSecureCommand } from './plan-commands.ts';
+import { bounceOrQuarantine, type Copy, type RecipientPlan } from './plan.ts';
+import { withSecureCommand } from './plan-commands.ts';
 import { planWithConversation } from './plan-conversation.ts';
+import { PROTECTION_LEVEL, protectionLevel } from './protection-order.ts';
 
 /** Takes the same parameters as `planRecipient`. */
 export function planWithEncryptionDemand(
@@ -24,9 +25,15 @@ export function planWithEncryptionDemand(
     planWithConversation(ruleSet, facts, recipient, overriddenRules, factsByAddress);
   const plan = planWith(mail);
   const { encryptionDemand: demand } = mail;
-  if (!demand || demand.exceptions.has(addressKey(recipient.address))) return plan;
+  if (!demand || mail.isEncrypted || recipient.isOurs) return plan;
+  if (demand.exceptions.has(addressKey(recipient.address))) return plan;
+  // The mail server adds its archive to the envelope only.
+  const isHidden = !demand.visibleRecipients.has(addressKey(recipient.address));
   const breaksPromise = (candidate: RecipientPlan): boolean =>
-    leavesUnencrypted(candidate, mail, recipient) && !candidate.copies.some(({ isJournal }) => isJournal);
+    listRecipientCopies(candidate, mail, factsByAddress).some(
+      ({ protection, isJournal }) =>
+        protectionLevel(protection) === PROTECTION_LEVEL.unencrypted && !(isJournal && isHidden),
+    );
   if (!breaksPromise(plan))
     return demand.isCommand ? { ...plan, reasons: [...plan.reasons, reason('step.demand.button')] } : plan;
   const secured = planWith(withSecureCommand(mail));
@@ -44,6 +51,20 @@ export function planWithEncryptionDemand(
     addsSecureCommand: true,
     reasons: [...secured.reasons.filter(explainsBounce), reason('step.demand.neverUnencrypted')],
   };
+}
+
+/** The recipient's own copies or, if a rule redirects the message, those that leave the organisation in their place. */
+function listRecipientCopies(
+  { recipient, copies, end }: RecipientPlan,
+  { author }: MailFacts,
+  factsByAddress?: ReadonlyMap<string, RecipientFacts>,
+): Copy[] {
+  const ownCopies = copies.filter(({ deliverTo }) => addressKey(deliverTo) === addressKey(recipient));
+  if (ownCopies.length > 0 || end.kind !== 'delivered') return ownCopies;
+  const isInternal = (address: string): boolean =>
+    factsByAddress?.get(address)?.isOurs ??
+    (author !== null && getDomain(addressKey(address)) === getDomain(addressKey(author)));
+  return copies.filter(({ deliverTo }) => !isInternal(deliverTo));
 }
 
 const EXPLAINING_STEPS = /^step\.(?:direction\.|rule$|keyLookup$|methodUnavailable$)/;

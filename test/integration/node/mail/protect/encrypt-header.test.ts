@@ -104,6 +104,28 @@ describe('the Encrypt button', () => {
     };
     await stage.publish({ commands: COMMANDS, rules: [journal, ON_REQUEST, REST] });
     assert.deepEqual(await outcomes(message('yes'), [bob, archive]), ['encrypted', 'plain']);
+    const addressed = message('yes', 'Offer', `Cc: ${archive}\n`);
+    assert.deepEqual(await outcomes(addressed, [archive]), ['encryption-unavailable']);
+  });
+
+  it('follows a rule that redirects the message, unless it stays inside', async () => {
+    async function listReaders(pass: object, recipient = carol): Promise<string[]> {
+      const redirect = { name: 'Redirect', when: { recipient: '*@partner.example' }, passes: [pass] };
+      await stage.publish({ commands: COMMANDS, rules: [redirect, ON_REQUEST, REST] });
+      const { mails } = await stage.send(message('yes'), [recipient]);
+      return mails.filter(({ octets }) => octets.includes(SECRET)).map(({ to }) => to);
+    }
+    const forward = (address: string) => ({
+      actions: [{ do: 'nothing' }, { do: 'forward', to: [address], instead: true }],
+    });
+    assert.deepEqual(await listReaders({ deliverTo: 'carol@new.example', actions: [{ do: 'nothing' }] }), []);
+    assert.deepEqual(await listReaders(forward('carol@new.example')), []);
+    assert.deepEqual(
+      await listReaders({ deliverTo: carol, actions: [{ do: 'sign' }] }, 'Carol@partner.example'),
+      [],
+    );
+    assert.deepEqual(await listReaders({ deliverTo: colleague, actions: [{ do: 'nothing' }] }), [colleague]);
+    assert.deepEqual(await listReaders(forward(colleague)), [colleague]);
   });
 
   it('is ignored and removed in mail from outside', async () => {
