@@ -22,16 +22,17 @@ export class TokenBucket {
   /** Refills the bucket, and returns the time until it has a token: 0 if it has one now. */
   waitMs({ capacity, periodMs }: Rate, nowMs: number): number {
     if (this.#carriesOver === 'remaining') this.#used += capacity - (this.#capacity ?? capacity);
+    if (capacity !== this.#capacity) this.#used = Math.min(this.#used, capacity);
     this.#capacity = capacity;
     const elapsedMs = Math.max(0, nowMs - this.#lastRefillMs); // The clock may have been set back.
-    this.#used = Math.max(0, Math.min(this.#used, capacity) - (elapsedMs * capacity) / periodMs);
+    this.#used = Math.max(0, this.#used - (elapsedMs * capacity) / periodMs);
     this.#lastRefillMs = nowMs;
     return Math.max(0, ((this.#used + 1 - capacity) * periodMs) / capacity);
   }
 
-  /** Call it only after `waitMs` has returned 0. */
-  take(): void {
-    this.#used += 1;
+  /** Call it only after `waitMs` has returned 0. Tokens that the bucket does not have lengthen the next wait. */
+  take(count = 1): void {
+    this.#used += count;
   }
 
   refund(): void {

@@ -18,8 +18,8 @@ import { getDomainBranding } from '#node/partners/page-kit/branding.ts';
 import { DEFAULT_BRANDING } from '#node/partners/page-kit/frame.ts';
 import { toNetworkKey } from '#node/platform/auth/lockout.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
-import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { createPreviewer, type PreviewerPorts } from './preview-lookups.ts';
+import { createPreviewScheduler } from './preview-scheduler.ts';
 import { issueToken, maySignIn, type TokenPorts, verifyToken } from './user-tokens.ts';
 
 const RECIPIENTS_MAX = 100;
@@ -27,11 +27,7 @@ const RECIPIENTS_MAX = 100;
 const HOURLY_CODES = { perNetwork: 100, total: 300 };
 const GUESSES_PER_NETWORK: Rate = { capacity: 60, periodMs: MINUTE_MS };
 const PREVIEWS_PER_USER: Rate = { capacity: 60, periodMs: MINUTE_MS };
-/** Previews run on the thread that also serves the pipeline. */
-const PREVIEWS_IN_TOTAL: Rate = { capacity: 200, periodMs: 10_000 };
 const BUCKETS_MAX = 20_000;
-/** Validating a certificate may wait for its CA. */
-const PREVIEW_TIMEOUT_MS = 2000;
 /** Excludes quoted names and source routes, which could direct a code to another host. */
 const PLAIN_ADDRESS = /^[^"%!@]+@[^@]+$/;
 
@@ -51,13 +47,15 @@ export function createAddInBackend(ports: AddInPorts): AddInBackend {
   const { models, nowMs, log } = ports;
   const consumeCodeQuota = createCodeQuota(nowMs);
   const preview = createPreviewer(ports);
+  const schedule = createPreviewScheduler(nowMs);
   const buckets = boundedCache<TokenBucket>(BUCKETS_MAX);
 
-  /** Takes a token from each bucket and returns 0, or returns the time until that is possible. */
-  function consume(...limits: readonly { readonly key: string; readonly rate: Rate }[]): number {
-    for (const { key } of limits) buckets.set(key, buckets.get(key) ?? new TokenBucket());
-    const waitMs = Math.max(...limits.map(({ key, rate }) => buckets.get(key)!.waitMs(rate, nowMs())));
-    if (waitMs === 0) for (const { key } of limits) buckets.get(key)!.take();
+  /** Takes a token from the bucket and returns 0, or returns the time until that is possible. */
+  function consume(key: string, rate: Rate): number {
+    const bucket = buckets.get(key) ?? new TokenBucket();
+    buckets.set(key, bucket);
+    const waitMs = bucket.waitMs(rate, nowMs());
+    if (waitMs === 0) bucket.take();
     return waitMs;
   }
 
@@ -93,7 +91,7 @@ export function createAddInBackend(ports: AddInPorts): AddInBackend {
       const address = parseAddress(entered.address);
       if (address === null) return { error: 'invalid' };
       if (!hasPreview(address)) return { error: 'disabled' };
-      const waitMs = consume({ key: `network ${toNetworkKey(peer)}`, rate: GUESSES_PER_NETWORK });
+      const waitMs = consume(`network ${toNetworkKey(peer)}`, GUESSES_PER_NETWORK);
       if (waitMs > 0) return rateLimited(waitMs);
       const result = await verifyCode(ports, codeSubject(address), code);
       if (result !== 'correct' || !maySignIn(models, address)) return { error: 'wrong-code' };
@@ -106,10 +104,7 @@ export function createAddInBackend(ports: AddInPorts): AddInBackend {
       const organisation = address && models.users.findOrganisation(address);
       if (!address || !organisation) return { error: 'signed-out' };
       const user = identifyUser(models, address);
-      const waitMs = consume(
-        { key: `user ${user}`, rate: PREVIEWS_PER_USER },
-        { key: 'all', rate: PREVIEWS_IN_TOTAL },
-      );
+      const waitMs = consume(`user ${user}`, PREVIEWS_PER_USER);
       if (waitMs > 0) return rateLimited(waitMs);
       const from = parseAddress(draft.from);
       if (from === null) return { error: 'invalid' };
@@ -117,8 +112,7 @@ export function createAddInBackend(ports: AddInPorts): AddInBackend {
         return { error: 'not-your-address' };
       if (draft.to.length + draft.cc.length + draft.bcc.length > RECIPIENTS_MAX)
         return { error: 'too-many-recipients' };
-      const result = await withTimeout(preview({ ...draft, from }, organisation), PREVIEW_TIMEOUT_MS);
-      return result ?? { error: 'unavailable' };
+      return schedule(user, (endStep) => preview({ ...draft, from }, organisation, endStep));
     },
   };
 }

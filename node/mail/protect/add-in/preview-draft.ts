@@ -34,6 +34,8 @@ export interface PreviewPorts {
   readonly callMain: CallMain;
   /** Whether `requestFacts` has left out this recipient's keys, if there are any. */
   readonly hasWithheldKeys?: (address: string) => boolean;
+  /** Awaited before each scenario. It may reject to stop the preview. */
+  readonly endStep?: () => Promise<void>;
   readonly hostname: string;
   readonly atMs: number;
 }
@@ -86,8 +88,12 @@ async function previewWithHeader(draft: Draft, header: string | null, ports: Pre
     (addresses) => ports.callMain('lookUpUsers', { addresses }),
   );
   const { scenarios, isComplete } = listScenarios(mail, policy.ruleSet, draft.reply || mayBeReply(parsed));
-  const planned = await Promise.all(scenarios.map((scenario) => planScenario(scenario, facts, ports)));
-  const [ordinary = [], ...alternatives] = planned.flat();
+  const planned: RecipientPlan[][] = [];
+  for (const scenario of scenarios) {
+    await ports.endStep?.();
+    planned.push(...(await planScenario(scenario, facts, ports)));
+  }
+  const [ordinary = [], ...alternatives] = planned;
   const getResult = (plan: RecipientPlan, index: number): PreviewResult => {
     if (mail.recipientFacts.get(plan.recipient)?.isOurs) return 'internal';
     const result = summarisePlans(

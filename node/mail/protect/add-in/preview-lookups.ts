@@ -32,7 +32,7 @@ export interface PreviewerPorts
 /** `organisation` is the sender's. */
 export function createPreviewer(
   ports: PreviewerPorts,
-): (draft: Draft, organisation: string) => Promise<Preview> {
+): (draft: Draft, organisation: string, endStep: () => Promise<void>) => Promise<Preview> {
   const { models, hostname, nowMs } = ports;
   // The facts are restricted below, where it is known which keys that withholds.
   const lookups = createDryRunLookups(
@@ -68,10 +68,11 @@ export function createPreviewer(
     };
   }
 
-  return (draft, organisation) =>
+  return (draft, organisation, endStep) =>
     previewDraft(draft, {
       ...(models.organisations.hasMultiple() ? restrictTo(organisation) : { requestFacts }),
       callMain: withShortTimeouts(ports.handleRequest, lookups),
+      endStep,
       hostname,
       atMs: nowMs(),
     });

@@ -61,6 +61,27 @@ const publishRules = (...rules: [when: object, actions: object[]][]) =>
     rules: rules.map(([when, actions], i) => ({ name: `Secret rule ${i}`, when, passes: [{ actions }] })),
   });
 
+it('lets other work run between the scenarios of a preview', async () => {
+  await publishChoices({ always: true });
+  let isOtherWorkPending = false;
+  let turns = 0;
+  // Each scenario asks for the stranger's key sources.
+  Object.defineProperty(stage.world, 'keySources', {
+    get() {
+      if (!isOtherWorkPending) {
+        turns += 1;
+        setImmediate(() => {
+          isOtherWorkPending = false;
+        });
+      }
+      isOtherWorkPending = true;
+      return [];
+    },
+  });
+  await preview({ encrypt: true, reply: true });
+  assert.ok(turns >= 3, `${turns} turns`);
+});
+
 describe("under the wizard's rules", () => {
   it('encrypts on request only, by default', async () => {
     await publishChoices({});
