@@ -73,7 +73,11 @@ export type UserCommand = Timed<
       /** The user's new address, or null if they have left. */
       now: string | null;
     }
-  | { type: 'RemoveUser' }
+  | {
+      type: 'RemoveUser';
+      /** Also accepts an address that has never had a seat. */
+      withoutSeat?: boolean;
+    }
 >;
 
 /** "Person" in the stored event names means a user, and "equipped" means provisioned with keys. */
@@ -147,6 +151,8 @@ export const userDecider: Decider<UserCommand, UserEvent, User, UserRefusal> = {
     if (user.status !== 'enrolled') {
       const { type } = command;
       const isAlreadyRemoved = user.status === 'removed' && (type === 'RetireUser' || type === 'RemoveUser');
+      if (type === 'RemoveUser' && user.status === 'absent' && command.withoutSeat)
+        return accept({ type: 'PersonRemoved', at: command.at });
       // Removal by an operator overrides retirement, so the directory can no longer restore the user.
       if (type === 'RemoveUser' && isAlreadyRemoved && user.retired)
         return accept({ type: 'PersonRemoved', at: command.at });

@@ -120,8 +120,14 @@ export const commands: Commands = {
   'users remove': command({
     summary: 'Remove a user; the keys are kept for reading old mail',
     args: { address },
-    options: { reason },
-    run: mutate((api) => api.people.withdraw, 'removed'),
+    options: {
+      withoutSeat: flag('Also remove a user who has no seat, which signs them out of the mail add-in'),
+      reason,
+    },
+    async run({ api, print }, { address, withoutSeat, reason }) {
+      await api.people.withdraw.mutate({ address, ...(withoutSeat && { withoutSeat }), reason });
+      print({ address }, 'removed');
+    },
   }),
 
   ...importCommands,

@@ -127,7 +127,7 @@ const REVOCATIONS: Readonly<Record<string, Revocation>> = {
     undoneBy: ['OperatorEnabled'],
   },
   PersonRemoved: {
-    plan: repeat(userDecider, (at) => ({ type: 'RemoveUser' as const, at })),
+    plan: repeat(userDecider, (at) => ({ type: 'RemoveUser' as const, withoutSeat: true, at })),
     undoneBy: ['PersonEnrolled'],
   },
   WebmailAccountClosed: {

@@ -98,7 +98,7 @@ export const usersRouter = router({
     }),
 
   withdraw: mutationProcedure({ access: 'people', scope: 'organisation', discloses: 'nothing' })
-    .input(z.strictObject({ address, reason }))
+    .input(z.strictObject({ address, withoutSeat: z.boolean().optional(), reason }))
     .mutation(forwardTo((services) => services.users.withdraw)),
 
   domains: queryProcedure({

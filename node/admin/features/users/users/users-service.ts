@@ -152,9 +152,14 @@ export function usersService(deps: ServiceDeps) {
       }
     },
     /** Removes the seat. The keys are kept for decrypting old mail. */
-    async withdraw({ address }: { address: string }, actor: Actor) {
+    async withdraw(
+      { address, withoutSeat = false }: { address: string; withoutSeat?: boolean | undefined },
+      actor: Actor,
+    ) {
       const canonical = parseAddressInput(address);
-      await perform(deps, userDecider, userStream(canonical), { type: 'RemoveUser' }, actor);
+      if (withoutSeat && !models.users.findDomain(canonical))
+        throw new AdminRefusal('not-allowed', 'users.notInternal');
+      await perform(deps, userDecider, userStream(canonical), { type: 'RemoveUser', withoutSeat }, actor);
     },
     async domains(): Promise<readonly MailDomainRow[]> {
       const usersByDomain = Map.groupBy(models.users.listEnrolledUsers(), ({ address }) =>

@@ -175,6 +175,13 @@ describe('a token ends, even if the address is used again,', () => {
     await assertEnds(remove, enrol, 'alice+tag@example.org');
   });
 
+  it('when an operator removes a user who has no seat', async () => {
+    const { withdraw } = usersService(stage.parts);
+    await assert.rejects(withdraw({ address: alice }, stage.by()), /no user with this address/);
+    await assert.rejects(withdraw({ address: 'sam@stranger.example', withoutSeat: true }, stage.by()));
+    await assertEnds(() => withdraw({ address: alice, withoutSeat: true }, stage.by()), enrol);
+  });
+
   it('when a directory takes the seat away', async () => {
     const link = { directory: 'ad', id: '1' };
     await enrol(link);
