@@ -25,6 +25,7 @@ export interface OutlookDraft {
   composeType?: 'reply' | 'forward';
   headers: Record<string, string>;
   sessionData: Record<string, string>;
+  customProperties: Record<string, string>;
   bars: Record<string, OutlookBar>;
 }
 
@@ -45,7 +46,17 @@ export interface Outlook {
 
 export function outlookDraft(from: string, ...to: string[]): OutlookDraft {
   const recipients = to.map((emailAddress) => ({ emailAddress }));
-  return { from, to: recipients, cc: [], bcc: [], subject: '', headers: {}, sessionData: {}, bars: {} };
+  return {
+    from,
+    to: recipients,
+    cc: [],
+    bcc: [],
+    subject: '',
+    headers: {},
+    sessionData: {},
+    customProperties: {},
+    bars: {},
+  };
 }
 
 export function outlookWith(draft: OutlookDraft): Outlook {
@@ -130,6 +141,19 @@ export function officeRuntime(outlook: Outlook, beforeCall?: (name: string) => P
       () => ({ composeType: outlook.draft.composeType ?? 'newMail' }),
       requireMailbox(10),
     ),
+    loadCustomPropertiesAsync: method('loadCustomPropertiesAsync', () => {
+      const properties = { ...outlook.draft.customProperties };
+      return {
+        get: (name: string) => properties[name],
+        set: (name: string, value: string) => {
+          properties[name] = value;
+        },
+        saveAsync: method('customProperties.saveAsync', () => {
+          if (JSON.stringify(properties).length > 2500) throw new RangeError('custom properties');
+          outlook.draft.customProperties = { ...properties };
+        }),
+      };
+    }),
     internetHeaders: {
       getAsync: method('internetHeaders.getAsync', (names: string[]) =>
         Object.fromEntries(Object.entries(outlook.draft.headers).filter(([name]) => names.includes(name))),

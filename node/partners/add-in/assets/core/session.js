@@ -82,15 +82,23 @@ var SealgateAddIn = (() => {
     return list.split(/[\s,]+/).filter(Boolean);
   }
 
-  /** Colleagues can read the header, so it must not name a recipient who was removed or moved to Bcc. */
-  function withoutHiddenRecipients(header, draft) {
+  function keepExceptions(header, allowed) {
     if (!isPreviewed(header)) return header;
-    const visible = visibleRecipients(draft);
     const listed = exceptions(header);
-    const kept = listed.filter((address) => visible.includes(lowerCase(address)));
+    const kept = listed.filter((address) => allowed.includes(lowerCase(address)));
     if (kept.length === listed.length) return header;
     if (kept.length === 0) return 'previewed';
     return `previewed; except=${kept.join(', ')}`;
+  }
+
+  /** Colleagues can read the header, so it must not name a recipient who was removed or moved to Bcc. */
+  const withoutHiddenRecipients = (header, draft) => keepExceptions(header, visibleRecipients(draft));
+
+  /** The header that keeps the promises of both the draft's own header and the one that another client recorded. */
+  function mergeHeaders(header, recorded, draft) {
+    if (isButton(header)) return header;
+    if (!isPreviewed(header) || isButton(recorded)) return withoutHiddenRecipients(recorded, draft);
+    return withoutHiddenRecipients(keepExceptions(header, exceptions(recorded).map(lowerCase)), draft);
   }
 
   /** Resolves with `fallback` if the promise rejects or is late. */
@@ -273,9 +281,10 @@ var SealgateAddIn = (() => {
     /** The header of the last preview stays until the next one, but does not leave through another account. */
     function carryOverHeader(snapshot) {
       const { draft, header, state, status } = snapshot;
-      if (isButton(header) || !status || (status.button && isCurrent(snapshot))) return snapshot;
+      if (isButton(header) || (status && status.button && isCurrent(snapshot))) return snapshot;
       let wanted = null;
-      if (status.button) wanted = withoutHiddenRecipients(header || state.previewHeader, draft);
+      if (!status) wanted = withoutHiddenRecipients(header, draft);
+      else if (status.button) wanted = withoutHiddenRecipients(header || state.previewHeader, draft);
       if (wanted === header) return snapshot;
       return commit(snapshot, wanted, {});
     }
@@ -451,5 +460,5 @@ var SealgateAddIn = (() => {
     return translate(`warning.${kind}`, { list });
   }
 
-  return { HEADER, isButton, createSession, translator, describeWarning };
+  return { HEADER, isButton, mergeHeaders, settleWithin, createSession, translator, describeWarning };
 })();

@@ -11,6 +11,10 @@ var SealgateOutlookAdapter = (() => {
   const PHONES = ['OutlookAndroid', 'OutlookIOS'];
   const BUTTON_VALUE = 'yes';
   const REQUESTED_KEY = 'encryption-requested';
+  const RESTORED_KEY = 'header-restored';
+  const RECORD_PROPERTY = 'request';
+  /** Outlook on Mac needs the network for custom properties. */
+  const RECORD_TIMEOUT_MS = 1000;
   /** Excludes X.500 addresses, which start with a slash. */
   const SMTP_ADDRESS = /^[^\s@/][^\s@]*@[^\s@]+$/;
 
@@ -125,10 +129,12 @@ var SealgateOutlookAdapter = (() => {
     if (supports('1.11')) draftState = sessionDataStore(item, call);
 
     /** In older clients, the gateway recognises a reply by its subject alone. */
-    function isReplyOrForward() {
-      if (!supports('1.10')) return false;
-      return call(item, 'getComposeTypeAsync').then(({ composeType }) => composeType !== 'newMail');
+    function readComposeType() {
+      if (!supports('1.10')) return Promise.resolve('newMail');
+      return call(item, 'getComposeTypeAsync').then(({ composeType }) => composeType);
     }
+
+    const isReplyOrForward = () => readComposeType().then((type) => type !== 'newMail');
 
     /** Outlook on the web allows three simultaneous calls for recipients and the subject. */
     function readDraft() {
@@ -154,6 +160,39 @@ var SealgateOutlookAdapter = (() => {
 
     const isEncryptionRequested = () => draftState.get(REQUESTED_KEY).then(Boolean);
 
+    /** The properties are a copy, which another runtime may outdate, so they are loaded for each use. */
+    const loadProperties = () => Promise.all([call(item, 'loadCustomPropertiesAsync'), readComposeType()]);
+
+    /**
+     * Classic Outlook and Outlook on the web do not share a draft's headers. So the header is also recorded in the draft's
+     * custom properties, which stay in the sender's mailbox. Never rejects.
+     */
+    function recordHeader(header) {
+      const saved = loadProperties().then(([properties, composeType]) => {
+        properties.set(RECORD_PROPERTY, JSON.stringify({ header, composeType }));
+        return call(properties, 'saveAsync');
+      });
+      return SealgateAddIn.settleWithin(saved, RECORD_TIMEOUT_MS, null);
+    }
+
+    /** Resolves with null if there is none, and with undefined if Outlook cannot say. */
+    function readRecordedHeader() {
+      const header = loadProperties().then(([properties, composeType]) => {
+        const record = JSON.parse(properties.get(RECORD_PROPERTY) || '{}');
+        // Classic Outlook gives a forward the properties of the original.
+        const isInherited = composeType === 'forward' && record.composeType !== 'forward';
+        return (!isInherited && record.header) || null;
+      });
+      return SealgateAddIn.settleWithin(header, RECORD_TIMEOUT_MS, undefined);
+    }
+
+    function setEncryptionRequested(isOn) {
+      return draftState
+        .set(REQUESTED_KEY, isOn)
+        .then(() => draftState.set(RESTORED_KEY, true))
+        .then(() => recordHeader((isOn && BUTTON_VALUE) || null));
+    }
+
     /**
      * A click on Encrypt also resolves the address being typed, which starts a preview in another runtime. The button
      * records its request before it sets the header, so a preview that overwrites the header finds the request here.
@@ -161,17 +200,60 @@ var SealgateOutlookAdapter = (() => {
     function writeHeader(value) {
       return setHeader(value)
         .then(() => value !== BUTTON_VALUE && isEncryptionRequested())
-        .then((isOverwritten) => isOverwritten && setHeader(BUTTON_VALUE));
+        .then((isOverwritten) => {
+          if (isOverwritten) return setHeader(BUTTON_VALUE);
+          // A record that has not been read yet may hold the button.
+          return draftState.get(RESTORED_KEY).then((isRestored) => isRestored && recordHeader(value));
+        });
+    }
+
+    function applyRecordedHeader(recorded) {
+      const requested = SealgateAddIn.isButton(recorded) && draftState.set(REQUESTED_KEY, true);
+      return Promise.all([readHeader(), readDraft(), requested]).then(([header, draft]) => {
+        const wanted = SealgateAddIn.mergeHeaders(header, recorded, draft);
+        if (wanted === header) return 'unchanged';
+        return writeHeader(wanted)
+          .then(readHeader)
+          .then((value) => {
+            if (value !== wanted && value !== BUTTON_VALUE) throw new Error('The header was not set');
+            return 'restored';
+          });
+      });
+    }
+
+    /**
+     * Sets the recorded header, once after the draft was opened. From then on, the session data is the better source.
+     *
+     * @returns {Promise<'unchanged' | 'restored' | 'failed'>} Never rejects.
+     */
+    function restoreHeader() {
+      const finish = (outcome) =>
+        draftState
+          .set(RESTORED_KEY, true)
+          .catch(() => {})
+          .then(() => outcome);
+      return draftState
+        .get(RESTORED_KEY)
+        .catch(() => false)
+        .then((isRestored) => {
+          if (isRestored) return 'unchanged';
+          return readRecordedHeader().then((recorded) => {
+            if (recorded === undefined) return 'unchanged';
+            if (recorded === null) return finish('unchanged');
+            return applyRecordedHeader(recorded).then(finish, () => 'failed');
+          });
+        });
     }
 
     return {
       readDraft,
       readHeader,
       writeHeader,
+      restoreHeader,
       draftState,
       profile: profileStore(draftState, isPane),
       isEncryptionRequested,
-      setEncryptionRequested: (isOn) => draftState.set(REQUESTED_KEY, isOn),
+      setEncryptionRequested,
       callNotifications: (method, ...parameters) => call(item.notificationMessages, method, ...parameters),
       close() {
         isClosed = true;

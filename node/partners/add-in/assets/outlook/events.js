@@ -43,9 +43,9 @@
       const message = `${translate('outlook.isOff')} ${translate('encryptOff')}`;
       return notification.show(adapter, notification.information(message));
     };
-    return session
-      .peek()
-      .then(({ encrypt }) => session.setEncrypt(!encrypt))
+    // A sender whose draft had lost its header saw no bar, and so means to turn encryption on.
+    return Promise.all([session.peek(), session.restoration])
+      .then(([{ encrypt }, outcome]) => session.setEncrypt(!encrypt || outcome === 'restored'))
       .then((view) => {
         if (view.phase === 'header-failed') return null;
         return adapter.isEncryptionRequested().then((isRequested) => {
@@ -81,9 +81,13 @@
     const { session, translate } = draft;
     const add = (warning) => reasons.push(SealgateAddIn.describeWarning(warning, translate));
     const isAboutAccount = ({ kind }) => kind === 'other-account';
-    const request = isRequestUnmet(draft).then(
-      (isUnmet) => isUnmet && reasons.unshift(translate('outlook.notSet')),
-      () => {}
+    const request = session.restoration.then((outcome) =>
+      isRequestUnmet(draft)
+        .catch(() => false)
+        .then((isUnmet) => {
+          if (isUnmet) reasons.unshift(translate('outlook.notSet'));
+          else if (outcome === 'failed') reasons.unshift(translate('phase.header-failed'));
+        })
     );
     const check = session.checkSend().then((warnings) => {
       if (warnings.length === 0) return null;

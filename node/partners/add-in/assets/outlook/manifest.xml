@@ -94,6 +94,7 @@
             </ExtensionPoint>
             <ExtensionPoint xsi:type="LaunchEvent">
               <LaunchEvents>
+                <LaunchEvent Type="OnMessageCompose" FunctionName="onAddressesChanged"/>
                 <LaunchEvent Type="OnMessageRecipientsChanged" FunctionName="onAddressesChanged"/>
                 <LaunchEvent Type="OnMessageFromChanged" FunctionName="onAddressesChanged"/>
                 <LaunchEvent Type="OnMessageSend" FunctionName="onSend" SendMode="PromptUser"/>

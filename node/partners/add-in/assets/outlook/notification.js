@@ -17,7 +17,7 @@ var SealgateOutlookNotification = (() => {
 
   /** @returns {Bar} Outlook throws if an error has an icon or `persistent`. */
   const error = (message) => ({ type: 'errorMessage', message });
-  /** @returns {Bar} Icons are resources of the manifest. */
+  /** @returns {Bar} Icons are resources of the manifest. A persistent bar could outlast the draft's header. */
   const information = (message) => ({
     type: 'informationalMessage',
     message,
@@ -67,7 +67,7 @@ var SealgateOutlookNotification = (() => {
     }
     if (view.encrypt) {
       const message = `${translate('outlook.isOn')} ${translate('outlook.guarantee')}`;
-      return Object.assign(information(message), { icon: 'Lock.16', persistent: true });
+      return Object.assign(information(message), { icon: 'Lock.16' });
     }
     if (view.phase === 'ready') return previewSummary(view, translate);
     if (view.hasEarlierLocks) return information(translate('earlierLocks'));

@@ -19,6 +19,8 @@ var SealgateOutlookSession = (() => {
   /** @param {Translate} translate */
   function create(adapter, translate) {
     const core = SealgateAddIn.createSession(adapter);
+    /** Everything that reads the header waits for this. */
+    const restoration = adapter.restoreHeader();
 
     /** Another runtime may have switched the button since the view was made. */
     function withCurrentButton(view) {
@@ -65,8 +67,8 @@ var SealgateOutlookSession = (() => {
     }
 
     function setEncrypt(isOn) {
-      if (isOn) return report(turnOn());
-      return report(turnOff());
+      if (isOn) return report(restoration.then(turnOn));
+      return report(restoration.then(turnOff));
     }
 
     /** Whether the sender has signed in, or has used the button on this message. */
@@ -78,10 +80,12 @@ var SealgateOutlookSession = (() => {
     }
 
     return Object.assign({}, core, {
-      peek: () => report(core.peek()),
-      refresh: (options) => report(core.refresh(options)),
+      peek: () => report(restoration.then(core.peek)),
+      refresh: (options) => report(restoration.then(() => core.refresh(options))),
+      checkSend: () => restoration.then(core.checkSend),
       setEncrypt,
-      isInUse,
+      isInUse: () => restoration.then(isInUse),
+      restoration,
     });
   }
 

@@ -8,7 +8,12 @@ import ts from 'typescript';
 import { formatPreviewedValue } from '#domain/mail/encrypt-header.ts';
 import { buildClientFiles, OUTLOOK_EVENTS_SCRIPT } from '#node/partners/add-in/client-files.ts';
 import type { Draft } from '#node/partners/add-in/port.ts';
-import { officeRuntime, outlookDraft, outlookWith } from '#test/support/clients/outlook.ts';
+import {
+  type OutlookDraft,
+  officeRuntime,
+  outlookDraft,
+  outlookWith,
+} from '#test/support/clients/outlook.ts';
 
 const BASE = 'https://portal.example.org/add-in/';
 const HEADER = 'x-sealgate-encrypt';
@@ -141,6 +146,8 @@ describe('the Encrypt button in Outlook', () => {
       'internetHeaders.removeAsync',
       'sessionData.getAllAsync',
       'sessionData.setAsync',
+      'loadCustomPropertiesAsync',
+      'customProperties.saveAsync',
       'notificationMessages.getAllAsync',
       'notificationMessages.replaceAsync',
       'notificationMessages.removeAsync',
@@ -326,6 +333,105 @@ describe('sending from Outlook', () => {
     outlook.hanging = ['internetHeaders.getAsync'];
     assert.deepEqual(await completesInTime(t, send), ALLOW);
     await completesInTime(t, change);
+  });
+});
+
+describe('a draft that is reopened in another Outlook', () => {
+  /** Only the custom properties and the persistent bars are saved for all clients. */
+  function reopen(draft: OutlookDraft): void {
+    const bars = Object.entries(draft.bars).filter(([, bar]) => bar.persistent);
+    Object.assign(draft, { headers: {}, sessionData: {}, bars: Object.fromEntries(bars) });
+  }
+
+  for (const event of ['change', 'send', 'click'] as const) {
+    it(`has no bar until a ${event} restores the button`, async () => {
+      const message = compose(PLAIN);
+      await message.click();
+      reopen(message.draft);
+      assert.equal(message.bar(), '');
+      assert.deepEqual(await message[event](), event === 'send' ? ALLOW : undefined);
+      assert.equal(message.header(), 'yes');
+      if (event !== 'send') assert.match(message.bar(), IS_ON);
+    });
+  }
+
+  it('keeps the button off once it was turned off', async () => {
+    const { draft, click, send, header } = compose(PLAIN);
+    await click();
+    await click();
+    reopen(draft);
+    assert.deepEqual([await send(), header()], [ALLOW, undefined]);
+  });
+
+  it('restores its locks without the gateway, and names nobody who was moved to Bcc', async () => {
+    const { draft, gateway, change, send, header } = composeSignedIn(KEYED, PLAIN, 'undecided@a.example');
+    draft.bcc = [{ emailAddress: 'unencrypted@hidden.example' }];
+    await change();
+    assert.doesNotMatch(JSON.stringify(draft.customProperties), /hidden/);
+    reopen(draft);
+    draft.bcc.push(draft.to.pop()!);
+    gateway.state = 'down';
+    assert.deepEqual([await send(), header()], [ALLOW, `previewed; except=${PLAIN}`]);
+    draft.bcc.push(draft.to.pop()!);
+    assert.deepEqual([await send(), header()], [ALLOW, 'previewed']);
+    assert.doesNotMatch(JSON.stringify(draft.customProperties), /@/);
+  });
+
+  it('does not go back to the weaker header that this Outlook has kept', async () => {
+    const { draft, gateway, change, click, send, header } = composeSignedIn(KEYED);
+    for (const [request, expected] of [
+      [change, 'previewed'],
+      [click, 'yes'],
+    ] as const) {
+      gateway.state = 'up';
+      await request();
+      reopen(draft);
+      draft.headers[HEADER] = `previewed; except=${KEYED}`;
+      gateway.state = 'down';
+      await send();
+      assert.equal(header(), expected);
+    }
+  });
+
+  it('asks if the header cannot be restored', async () => {
+    for (const request of ['click', 'change'] as const) {
+      const message = composeSignedIn(KEYED);
+      await message[request]();
+      reopen(message.draft);
+      message.outlook.failing = ['internetHeaders.setAsync'];
+      await message.change();
+      assert.equal(message.draft.bars.sealgate?.type, 'errorMessage');
+      assert.equal((await message.send())?.allowEvent, false, request);
+    }
+  });
+
+  it('keeps the button through a preview that could not read the record', async () => {
+    const { outlook, draft, click, run, send, header } = composeSignedIn(KEYED, PLAIN);
+    await click();
+    reopen(draft);
+    outlook.failing = ['loadCustomPropertiesAsync'];
+    await run('onAddressesChanged', (call): undefined => {
+      if (call === 'internetHeaders.setAsync') outlook.failing = [];
+    });
+    await send();
+    assert.equal(header(), 'yes');
+  });
+
+  it('is still checked if the custom properties do not load', async (t) => {
+    const { outlook, send } = composeSignedIn(BOUNCING);
+    outlook.hanging = ['loadCustomPropertiesAsync'];
+    assert.equal((await completesInTime(t, send))?.allowEvent, false);
+  });
+
+  it('tells a forward’s own request from that of the original', async () => {
+    const { draft, click, send, header } = compose(PLAIN);
+    await click();
+    reopen(draft);
+    draft.composeType = 'forward';
+    assert.deepEqual([await send(), header()], [ALLOW, undefined]);
+    await click();
+    reopen(draft);
+    assert.deepEqual([await send(), header()], [ALLOW, 'yes']);
   });
 });
 

@@ -124,6 +124,10 @@ describe('Outlook’s manifest', () => {
     assert.deepEqual(new Set(names), new Set(Object.keys(handlers)));
   });
 
+  it('runs when a draft is reopened, to restore its header', () => {
+    assert.ok(named('LaunchEvent').some(({ attribs }) => attribs.Type === 'OnMessageCompose'));
+  });
+
   it('installs on Exchange Server, has no access to the mailbox, and cannot stop mail', () => {
     const versions = elements().flatMap(
       ({ attribs }) => attribs.MinVersion ?? attribs.DefaultMinVersion ?? [],
