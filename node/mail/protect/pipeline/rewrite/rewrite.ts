@@ -267,8 +267,10 @@ export async function rewriteVersion(
     delegateTag: copy.deputyFor && formatDelegateTag(copy.deputyFor, language),
   });
   rewritten = withEdits(rewritten, subjectEdits);
+  // Thunderbird would offer the OpenPGP key in place of showing the S/MIME status.
+  const mayOfferKey = !copy.untouched && copy.protection.encrypt !== 'smime';
   // Keep a field from the author's own client: there must not be two.
-  if (autocrypt && !copy.untouched && fieldsNamed(rewritten.entity.header, 'autocrypt').length === 0) {
+  if (autocrypt && mayOfferKey && fieldsNamed(rewritten.entity.header, 'autocrypt').length === 0) {
     rewritten = withEdits(rewritten, [{ kind: 'append', bytes: autocrypt }]);
   }
   if (verify) {

@@ -6,6 +6,7 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { decryptOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { listOwnOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
+import { opensslPartner } from '#test/support/gateway/openssl.ts';
 import { Gnupg, mustRun } from '#test/support/node/formats/crypto/openpgp/gnupg.ts';
 import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
 
@@ -86,6 +87,22 @@ describe('the Autocrypt field', () => {
       assert.equal(fieldOf(await left(mailOf())), null);
     }
     await stage.publish(createRuleSet({ do: 'sign' }));
+  });
+
+  it('is not added to a copy that is encrypted with S/MIME, whose status it would hide in Thunderbird', async (t) => {
+    const partner = opensslPartner(bob);
+    t.after(partner.remove);
+    t.after(() => stage.publish(createRuleSet({ do: 'sign', method: 'openpgp' })));
+    await stage.importCertificate(partner.certificate);
+    await stage.publish(createRuleSet({ do: 'encrypt', methods: ['smime'], otherwise: 'clear' }));
+    const { mails } = await stage.send(mailOf(), [bob, 'carol@partner.example']);
+    assert.deepEqual(
+      mails.map(({ to, octets }) => [to, fieldOf(octets) !== null]),
+      [
+        [bob, false],
+        ['carol@partner.example', true],
+      ],
+    );
   });
 
   it("from the user's mail client is kept as the only one", async () => {
