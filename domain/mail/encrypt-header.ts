@@ -16,26 +16,30 @@ export const ENCRYPT_BUTTON_VALUE = 'yes';
 
 const PREVIEWED = /^previewed(?:\s*;\s*except\s*=(.*))?$/is;
 
-/** With the field's name, this fits into one line of 998 bytes (RFC 5322 §2.1.1), because not every client folds. */
-const VALUE_CHARS_MAX = 950;
+/** With the rest of the field, this fits into one line of 998 bytes (RFC 5322 §2.1.1), because not every client folds. */
+const LIST_CHARS_MAX = 930;
+const SEPARATOR = ', ';
 
 /** Other addresses would need quoting or encoding. */
 const LISTABLE_ADDRESS = /^[\w.!#$%&'*+/=^`{|}~-]+@[a-z\d.-]+$/i;
 
-/**
- * The value that holds the gateway to a preview. `exceptions` are the To and Cc addresses that were shown without a lock.
- * Those that cannot be listed are left out, so their messages are encrypted too.
- */
-export function formatPreviewedValue(exceptions: readonly string[]): string {
-  let value = 'previewed';
-  let separator = '; except=';
-  for (const address of new Set(exceptions.map(addressKey))) {
-    const extended = `${value}${separator}${address}`;
-    if (!LISTABLE_ADDRESS.test(address) || extended.length > VALUE_CHARS_MAX) continue;
-    value = extended;
-    separator = ', ';
+/** The addresses that fit into the field, as address keys. The message is encrypted for the others. */
+export function selectListableExceptions(addresses: readonly string[]): string[] {
+  const listed: string[] = [];
+  let listChars = 0;
+  for (const address of new Set(addresses.map(addressKey))) {
+    const entryChars = address.length + SEPARATOR.length;
+    if (!LISTABLE_ADDRESS.test(address) || listChars + entryChars > LIST_CHARS_MAX) continue;
+    listed.push(address);
+    listChars += entryChars;
   }
-  return value;
+  return listed;
+}
+
+/** The value that holds the gateway to a preview. `exceptions` are the To and Cc addresses that were shown without a lock. */
+export function formatPreviewedValue(exceptions: readonly string[]): string {
+  const listed = selectListableExceptions(exceptions);
+  return listed.length === 0 ? 'previewed' : `previewed; except=${listed.join(SEPARATOR)}`;
 }
 
 /** Undefined if the message makes no demand. Of several fields, each can only add to the demand. */

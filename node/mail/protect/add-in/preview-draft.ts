@@ -4,7 +4,12 @@
  */
 
 import { addressKey, parseMailbox } from '#domain/formats/address/address.ts';
-import { ENCRYPT_BUTTON_VALUE, ENCRYPT_HEADER, formatPreviewedValue } from '#domain/mail/encrypt-header.ts';
+import {
+  ENCRYPT_BUTTON_VALUE,
+  ENCRYPT_HEADER,
+  formatPreviewedValue,
+  selectListableExceptions,
+} from '#domain/mail/encrypt-header.ts';
 import type { ClassifiedMail, ParsedMail } from '#domain/mail/stages.ts';
 import { isReplyOrForward, referencedKeys, tagKeys } from '#domain/mail/thread-keys.ts';
 import { findOpenRules, getAssumedRules, withOpenRule } from '#domain/policy/analysis/assumed-rules.ts';
@@ -57,7 +62,9 @@ export async function previewDraft(draft: Draft, ports: PreviewPorts): Promise<P
       const result = results.get(address)!;
       return result !== 'internal' && !isLocked(result);
     };
-    const exceptions = parseAddresses([...draft.to, ...draft.cc]).filter(isException);
+    const exceptions = selectListableExceptions(
+      parseAddresses([...draft.to, ...draft.cc]).filter(isException),
+    );
     header = formatPreviewedValue(exceptions);
     const withHeader = new Map(await previewWithHeader(draft, header, ports));
     // A lookup may have finished in the meantime, but the header promises nothing for these.
