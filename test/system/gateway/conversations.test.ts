@@ -92,6 +92,11 @@ it("encrypts replies to and forwards of the sender's own [secure] message, and n
   assert.deepEqual([plain.isEncrypted, await isEncrypted(`In-Reply-To: ${plain.id}`)], [false, false]);
 });
 
+it("encrypts a colleague's forward of an internal message that had the Encrypt button on", async () => {
+  const { id } = await send(['X-Sealgate-Encrypt: yes'], { to: 'colleague@example.org' });
+  assert.ok(await isEncrypted(`X-Forwarded-Message-Id: ${id}`));
+});
+
 it('recognises a protected message in an attached .msg file', async (t) => {
   await publish(ruleSetTemplate('where-possible')); // A content rule would encrypt whatever it cannot read.
   t.after(() => publish(TEMPLATE));

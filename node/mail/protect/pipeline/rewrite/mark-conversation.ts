@@ -59,6 +59,8 @@ function startsConversation(message: PlannedMail, plan: RecipientPlan, ruleSet: 
   const encryption = versions.get(plan.recipient)?.verdict.encryption ?? 'none';
   if (facts.isEncrypted || encryption !== 'none')
     return from === null || !ruleSet.isConversationException(from);
+  // A colleague's forward inherits a keyword in the subject, but not the header field.
+  if (facts.encryptionDemand?.isCommand) return true;
   const recipient = recipientFacts.get(plan.recipient);
   if (recipient?.firstDecision?.isConfidential) return true;
   return (
