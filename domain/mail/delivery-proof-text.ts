@@ -28,6 +28,7 @@ export interface ContentRow extends ContentDigest {
   readonly label: string;
   /** An attachment's name or a text's media type, safe to display. Null for the whole message. */
   readonly name: string | null;
+  readonly isAlternative?: true | undefined;
 }
 
 export interface ProofSection {
@@ -56,6 +57,9 @@ export function toDisplayText(text: string): string {
 /** `2027-01-02 18:20:55 UTC`, which reads the same in every language and time zone. */
 export const formatProofTime = (time: string | number): string =>
   `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
+
+export const isOpening = ({ delivery }: DeliveryStatement): boolean =>
+  delivery.kind === 'webmail' && delivery.firstOpenedAt !== null;
 
 /** The furthest point that the message is known to have reached, in one sentence. */
 export function summariseDelivery({ delivery }: DeliveryStatement, { format }: ProofTexts): string {
@@ -143,7 +147,7 @@ export const describeIssuer = ({ gateway, issuedAt }: DeliveryStatement, texts: 
 /** Everything that the statement has a digest of. */
 export function listContents(
   { message }: DeliveryStatement,
-  { label, empty, format }: ProofTexts,
+  { label, empty, hiddenName, format }: ProofTexts,
 ): ContentRow[] {
   return [
     { ...message.received, label: label.asReceived, name: null },
@@ -156,14 +160,17 @@ export function listContents(
     ...message.attachments.map(({ name, ...digest }, index) => ({
       ...digest,
       label: format('label.attachment', { number: index + 1 }),
-      name: toDisplayText(name) || empty,
+      name: name === null ? hiddenName : toDisplayText(name) || empty,
     })),
   ];
 }
 
 /** What the statement does not prove. */
-export const listLimits = ({ delivery }: DeliveryStatement, { limit }: ProofTexts): string[] => [
+export const listLimits = ({ message, delivery }: DeliveryStatement, { limit }: ProofTexts): string[] => [
   limit[delivery.kind],
+  ...([...message.texts, ...message.attachments].some((part) => part.isAlternative)
+    ? [limit.alternatives]
+    : []),
   limit.author,
   limit.issuer,
 ];

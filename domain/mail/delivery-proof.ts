@@ -17,6 +17,11 @@ const digestSchema = z.strictObject({
   sizeBytes: z.int().nonnegative(),
 });
 
+const partSchema = digestSchema.extend({
+  /** The part is in one of several alternatives (RFC 2046 §5.1.4), of which a mail client shows only one. */
+  isAlternative: z.literal(true).optional(),
+});
+
 const messageSchema = z.strictObject({
   /** The envelope sender; empty for the null sender. */
   sender: z.string(),
@@ -31,10 +36,10 @@ const messageSchema = z.strictObject({
   received: digestSchema,
   /** The whole message, as the gateway handed it over after protecting it. */
   handedOver: digestSchema.nullable(),
-  /** The text parts, such as `text/plain` and `text/html`, without their transfer encoding. */
-  texts: z.array(z.strictObject({ type: z.string(), ...digestSchema.shape })),
-  /** Without their transfer encoding, as a mail client saves them. The name is empty if there is none. */
-  attachments: z.array(z.strictObject({ name: z.string(), ...digestSchema.shape })),
+  /** The text parts of this recipient's copy, such as `text/plain` and `text/html`, without their transfer encoding. */
+  texts: z.array(z.strictObject({ type: z.string(), ...partSchema.shape })),
+  /** Without their transfer encoding, as a mail client saves them. The name is empty if there is none, and null if hidden. */
+  attachments: z.array(z.strictObject({ name: z.string().nullable(), ...partSchema.shape })),
   /** The number of texts and attachments that are not listed for lack of space. `received` still covers them. */
   unlistedParts: z.int().nonnegative(),
 });

@@ -5,6 +5,7 @@ import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
 import type { NoticeContent } from '#domain/partners/notices/notice-content.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import type { DeliveryStatement } from './delivery-proof.ts';
+import { isOpening } from './delivery-proof-text.ts';
 
 export interface ProofNotice {
   /** About one message, and not empty. */
@@ -32,9 +33,9 @@ export function proofNotice(
   const subject = message.subject ?? '';
   const title = t(statements.every(isOpening) ? 'proof.openingTitle' : 'proof.title');
   const quotedSubject = subject === '' ? '' : t('quotedSubject', { subject });
+  const hasRelay = statements.some(({ delivery }) => delivery.kind === 'server' && delivery.role === 'relay');
   const paragraphs = [
-    t('proof.introduction', { quotedSubject, time: formatTime(message.acceptedAt) }),
-    statements.map(describe).join('\n'),
+    ...(hasRelay ? [t('proof.relayLimit')] : []),
     ...(isDemo ? [t('proof.demo')] : []),
     ...(lacksTimeStamp ? [t('proof.noTimeStamp')] : []),
     t('proof.keep'),
@@ -43,9 +44,9 @@ export function proofNotice(
   return {
     fromName: t('proof.title'),
     subject: subject === '' ? title : t('subjectLine', { title, subject }),
-    text: paragraphs.join('\n\n'),
+    text: t('proof.introduction', { quotedSubject, time: formatTime(message.acceptedAt) }),
+    list: statements.map(describe),
+    details: paragraphs.join('\n\n'),
+    ignoresCustomText: true,
   };
 }
-
-const isOpening = ({ delivery }: DeliveryStatement): boolean =>
-  delivery.kind === 'webmail' && delivery.firstOpenedAt !== null;

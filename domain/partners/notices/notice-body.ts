@@ -53,6 +53,7 @@ const linkText = ({ label, url }: NoticeButton, language: Language, separator: s
 function blockText(block: NoticeBlock, language: Language): string {
   if (block.type === 'buttons')
     return block.buttons.map((button) => linkText(button, language, '\n')).join('\n\n');
+  if (block.type === 'list') return block.items.map((item) => `- ${item}`).join('\n');
   return block.type === 'code' ? `    ${block.text}` : block.text;
 }
 

@@ -21,12 +21,16 @@ export interface NoticeContent {
   readonly subject: string;
   /** Without salutation and closing. A custom text replaces it if there are `details`, and otherwise surrounds it. */
   readonly text: string;
+  /** The items of a bulleted list, one line each. */
+  readonly list?: readonly string[] | undefined;
   /** A one-time code, shown large. */
   readonly code?: string | undefined;
   /** The first one is emphasised. */
   readonly buttons?: readonly NoticeButton[] | undefined;
   /** Facts that the reader needs. A custom text cannot remove them. */
   readonly details?: string | undefined;
+  /** The custom text of its kind was written for another email, and could be untrue of this one. */
+  readonly ignoresCustomText?: true;
 }
 
 /** The branding and custom texts of one mail domain in one language. */
@@ -57,6 +61,7 @@ export interface Notice {
 
 export type NoticeBlock =
   | { readonly type: 'paragraph' | 'code'; readonly text: string }
+  | { readonly type: 'list'; readonly items: readonly string[] }
   | { readonly type: 'buttons'; readonly buttons: readonly NoticeButton[] };
 
 const ANNOUNCEMENTS: readonly NoticeKind[] = [
@@ -80,8 +85,9 @@ export function arrangeNotice(
   letterhead: Letterhead,
 ): { readonly subject: string; readonly blocks: readonly NoticeBlock[] } {
   const { kind, content } = notice;
-  const { subject, text, code, buttons = [], details } = content;
+  const { subject, text, list = [], code, buttons = [], details } = content;
   const essentials: NoticeBlock[] = [
+    ...(list.length === 0 ? [] : [{ type: 'list', items: list } as const]),
     ...(code === undefined ? [] : [{ type: 'code', text: code } as const]),
     ...(buttons.length === 0 ? [] : [{ type: 'buttons', buttons } as const]),
     ...toParagraphs(details ?? ''),
@@ -89,7 +95,7 @@ export function arrangeNotice(
   const builtIn = [...toParagraphs(text), ...essentials];
   // The other kinds have placeholders of their own, so their content already includes the custom text.
   if (!isSchema2Kind(kind)) return { subject, blocks: builtIn };
-  const custom = letterhead.texts?.[kind];
+  const custom = content.ignoresCustomText ? undefined : letterhead.texts?.[kind];
   const fill = (template: string): string =>
     fillPlaceholders(template, {
       title: subject,

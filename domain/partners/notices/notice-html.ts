@@ -78,6 +78,10 @@ function blockHtml(block: NoticeBlock, { language, letterhead }: Page): string {
       hosts.size === 0 ? '' : `<p class="muted" style="margin:0 0 16px;${MUTED}">${escapeHtml(hint)}</p>`,
     ].join('\n');
   }
+  if (block.type === 'list') {
+    const items = block.items.map((item) => `<li style="margin:0 0 8px">${escapeHtml(item)}</li>`);
+    return `<ul style="margin:0 0 16px 24px;padding:0">${items.join('\n')}</ul>`;
+  }
   if (block.type === 'code') {
     const style =
       "padding:16px 8px;background:#f1f3f5;font:bold 30px/38px Consolas,Menlo,'Courier New',monospace";

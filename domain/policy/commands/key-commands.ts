@@ -17,10 +17,11 @@ const KEY_COMMANDS: Readonly<Record<string, readonly SignMethod[]>> = {
 /** Requests a proof of delivery. The name differs from the word, because an older rule set may have its own command `proof`. */
 export const PROOF_COMMAND = 'proof_of_delivery';
 
-/** The word of each built-in command, unless a rule set gives it others. */
-export const DEFAULT_WORDS: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(Object.keys(KEY_COMMANDS).map((name) => [name, name])),
-  [PROOF_COMMAND]: 'proof',
+/** The words of each built-in command, unless a rule set gives it others. */
+export const DEFAULT_WORDS: Readonly<Record<string, readonly string[]>> = {
+  ...Object.fromEntries(Object.keys(KEY_COMMANDS).map((name) => [name, [name]])),
+  // Not `[proof]`, which is common in subjects about page proofs.
+  [PROOF_COMMAND]: ['proof', 'nachweis', 'bewijs', 'preuve'],
 };
 
 /** The names by which rules refer to these commands. */
@@ -38,11 +39,10 @@ export function effectiveCommands(configured: ConfiguredCommands): Record<string
     ([command, words]) => [command, [words].flat().map(normalizeCommand)] as const,
   );
   const customWords = new Set(custom.flatMap(([, words]) => words));
-  const builtIn = Object.entries(DEFAULT_WORDS).filter(([, word]) => !customWords.has(word));
-  return {
-    ...Object.fromEntries(builtIn.map(([name, word]) => [name, [word]])),
-    ...Object.fromEntries(custom),
-  };
+  const builtIn = Object.entries(DEFAULT_WORDS)
+    .map(([command, words]) => [command, words.filter((word) => !customWords.has(word))] as const)
+    .filter(([, words]) => words.length > 0);
+  return Object.fromEntries([...builtIn, ...custom]);
 }
 
 /** Warns about words that cannot be written in braces, and about words that trigger two commands. */

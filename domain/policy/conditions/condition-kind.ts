@@ -24,11 +24,11 @@ export type ConditionField =
       readonly places: readonly string[];
       readonly countMax: number;
     }
-  /** `own`: the built-in commands. `defaultWords`: the word that senders type for each. */
+  /** `own`: the built-in commands. `defaultWords`: the words that senders type for each. */
   | {
       readonly type: 'command';
       readonly own: readonly string[];
-      readonly defaultWords: Readonly<Record<string, string>>;
+      readonly defaultWords: Readonly<Record<string, readonly string[]>>;
     }
   | { readonly type: 'choice'; readonly options: readonly string[] }
   | { readonly type: 'time'; readonly weekdays: readonly string[] };

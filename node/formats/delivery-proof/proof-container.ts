@@ -2,7 +2,7 @@
  * Writes and reads the signed parts of a proof's PDF. Their position is a storage format, unlike the pages.
  *
  * The file begins with the signature dictionary (ISO 32000-2 §12.8), the statement's stream and, if there is one, the
- * time stamp's stream, all uncompressed. So a verifier needs no PDF parser, and no text of a message comes before them.
+ * timestamp's stream, all uncompressed. So a verifier needs no PDF parser, and no text of a message comes before them.
  */
 import { readOrNull } from '#node/formats/crypto/asn1/asn1-error.ts';
 import { BerCursor } from '#node/formats/crypto/asn1/ber-reader.ts';

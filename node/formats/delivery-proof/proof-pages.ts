@@ -60,14 +60,17 @@ const heading = (text: string): Block[] => [gap(14), line(text, HEADING, 'H2'), 
 
 export function buildProofBlocks(content: ProofContent, texts: ProofTexts): Block[] {
   const { statement } = content;
-  const contentRows = listContents(statement, texts).map(({ label, name, sha256, sizeBytes }) => ({
-    label,
-    children: [
-      ...(name === null ? [] : [valueLine(name)]),
-      line(sha256, CODE),
-      line(texts.format('bytes', { count: sizeBytes }), { ...LABEL, sizePt: 8 }),
-    ],
-  }));
+  const contentRows = listContents(statement, texts).map(
+    ({ label, name, sha256, sizeBytes, isAlternative }) => ({
+      label,
+      children: [
+        ...(name === null ? [] : [valueLine(name)]),
+        ...(isAlternative ? [line(texts.alternative, LABEL)] : []),
+        line(sha256, CODE),
+        line(texts.format('bytes', { count: sizeBytes }), { ...LABEL, sizePt: 8 }),
+      ],
+    }),
+  );
   return [
     line(texts.title, TITLE, 'H1'),
     gap(6),

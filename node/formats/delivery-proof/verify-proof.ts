@@ -65,9 +65,9 @@ function readStatement(signedStatement: Uint8Array): Pick<IntactProof, 'statemen
 }
 
 export interface ProofTrust {
-  /** Null if no CAs for time stamps were given, or the proof has no time stamp. */
+  /** Null if no CAs for timestamps were given, or the proof has no timestamp. */
   readonly timeStampPath: PathResult | null;
-  /** The time at which the signer's certificates had to be valid: that of a verified time stamp, or else the gateway's. */
+  /** The time at which the signer's certificates had to be valid: that of a verified timestamp, or else the gateway's. */
   readonly atMs: number;
   readonly signerPath: PathResult;
 }

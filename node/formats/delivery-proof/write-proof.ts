@@ -1,4 +1,4 @@
-/** Writes a proof of delivery: a signed PDF with the signed statement and its time stamp attached. */
+/** Writes a proof of delivery: a signed PDF with the signed statement and its timestamp attached. */
 import type { Language } from '#domain/kernel/language.ts';
 import { type DeliveryStatement, deliveryStatementSchema } from '#domain/mail/delivery-proof.ts';
 import { getProofTexts, toDisplayText } from '#domain/mail/delivery-proof-text.ts';
@@ -44,7 +44,7 @@ export interface ProofPdfRequest extends ProofAttachments {
 export async function writeProofPdf(request: ProofPdfRequest): Promise<Buffer> {
   const { statement, signedStatement, timeStampToken, language, signer, root } = request;
   const timeStamp = timeStampToken && readTimeStamp(timeStampToken, signedStatement);
-  if (timeStampToken && !timeStamp) throw new Error('the time stamp does not cover the statement');
+  if (timeStampToken && !timeStamp) throw new Error('the timestamp does not cover the statement');
   const texts = getProofTexts(language);
   const format = PAGE_FORMATS.a4;
   const file = new PdfFile(null);

@@ -2,10 +2,11 @@
  * Turns a statement of delivery into a signed document. It only reads the read models and signs once with a CA's key, so
  * it works on any gateway, with an HSM, and without a majority.
  */
+import { hash } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import type { DeliveryStatement } from '#domain/mail/delivery-proof.ts';
-import { getProofTexts } from '#domain/mail/delivery-proof-text.ts';
+import { getProofTexts, isOpening } from '#domain/mail/delivery-proof-text.ts';
 import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
@@ -32,7 +33,7 @@ export interface ProofDocument {
   readonly pdf: Buffer;
   /** ASCII. */
   readonly fileName: string;
-  /** Why a wanted time stamp is missing, for operators; otherwise null. The PDF is valid, and says that it has none. */
+  /** Why a wanted timestamp is missing, for operators; otherwise null. The PDF is valid, and says that it has none. */
   readonly timeStampProblem: string | null;
 }
 
@@ -53,12 +54,20 @@ export async function issueProof(ports: ProofPorts, request: ProofRequest): Prom
   const timeStampToken = stamp?.token ?? null;
   const root = ca.chain.at(-1)!;
   const pdf = await writeProofPdf({ statement, language, signer, root, signedStatement, timeStampToken });
-  const recipient = statement.recipient.replace(/[^\w.@+-]/g, '_').slice(0, RECIPIENT_CHARACTERS_MAX);
   return {
     pdf,
-    fileName: `${getProofTexts(language).fileName}-${recipient}.pdf`,
+    fileName: buildFileName(request, signedStatement),
     timeStampProblem: stamp?.token === null ? stamp.reason : null,
   };
+}
+
+/** The digest tells apart one day's proofs for a recipient, so that none overwrites another in a folder. */
+function buildFileName({ statement, language }: ProofRequest, signedStatement: Uint8Array): string {
+  const { fileName, openingFileName } = getProofTexts(language);
+  const date = statement.issuedAt.slice(0, 10);
+  const recipient = statement.recipient.replace(/[^\w.@+-]/g, '_').slice(0, RECIPIENT_CHARACTERS_MAX);
+  const digest = hash('sha256', signedStatement).slice(0, 8);
+  return `${isOpening(statement) ? openingFileName : fileName}-${date}-${recipient}-${digest}.pdf`;
 }
 
 /**

@@ -39,6 +39,8 @@ export interface DeliveryVerification {
 interface Comparison {
   readonly file: string;
   readonly matches: readonly ContentRow[];
+  /** The file matches only with CRLF line endings, which a text gets when it is sent unencoded. */
+  readonly hasOtherLineEndings: boolean;
 }
 
 const TEXTS = getProofTexts('en');
@@ -73,7 +75,7 @@ export async function verifyDelivery(
   const pinned = chain.filter(({ sha256 }) => sha256 === request.caFingerprint);
   const trust = checkTrust(proof, [...request.cas, ...pinned], request.timeStampCas);
   const comparisons = await compareFiles(request.filesToCompare, listContents(statement, TEXTS));
-  const problem = findProblem(request, trust, comparisons);
+  const problem = findProblem(request, proof, trust, comparisons);
   const root = chain.at(-1)!;
   print(
     {
@@ -88,7 +90,10 @@ export async function verifyDelivery(
         authority: formatDn(timeStamp.certificate.subject),
         isVerified: trust.timeStampPath?.ok === true,
       },
-      files: comparisons.map(({ file, matches }) => ({ file, matches: matches.map(formatContentName) })),
+      files: comparisons.map((comparison) => ({
+        ...comparison,
+        matches: comparison.matches.map(formatContentName),
+      })),
       statement,
     },
     problem === null ? formatSuccess(proof) : `NOT PROVEN: ${problem}`,
@@ -116,15 +121,34 @@ async function compareFiles(
   const contentsByDigest = Map.groupBy(contents, ({ sha256 }) => sha256);
   const comparisons: Comparison[] = [];
   for (const file of files) {
-    const hash = createHash('sha256');
-    for await (const chunk of createReadStream(file)) hash.update(chunk);
-    comparisons.push({ file, matches: contentsByDigest.get(hash.digest('hex')) ?? [] });
+    const { exact, withCrlf } = await digestFile(file);
+    const matches = contentsByDigest.get(exact) ?? contentsByDigest.get(withCrlf ?? exact) ?? [];
+    comparisons.push({ file, matches, hasOtherLineEndings: matches.some(({ sha256 }) => sha256 !== exact) });
   }
   return comparisons;
 }
 
+/** `withCrlf` is null for a binary file, in which a changed line ending is damage. */
+async function digestFile(file: string): Promise<{ exact: string; withCrlf: string | null }> {
+  const exact = createHash('sha256');
+  const withCrlf = createHash('sha256');
+  let isText = true;
+  let previous = '';
+  for await (const chunk of createReadStream(file, 'latin1') as AsyncIterable<string>) {
+    exact.update(chunk, 'latin1');
+    isText &&= !chunk.includes('\0');
+    if (!isText) continue;
+    const converted = chunk.replace(/\r?\n/g, '\r\n');
+    const splitsCrlf = previous.endsWith('\r') && chunk.startsWith('\n');
+    withCrlf.update(splitsCrlf ? converted.slice(1) : converted, 'latin1');
+    previous = chunk;
+  }
+  return { exact: exact.digest('hex'), withCrlf: isText ? withCrlf.digest('hex') : null };
+}
+
 function findProblem(
-  { cas, caFingerprint }: DeliveryVerification,
+  { cas, caFingerprint, timeStampCas }: DeliveryVerification,
+  { timeStamp, isPdf }: IntactProof,
   { signerPath, timeStampPath }: ProofTrust,
   comparisons: readonly Comparison[],
 ): string | null {
@@ -134,8 +158,12 @@ function findProblem(
     return signerPath.problem === 'no-path'
       ? 'the proof was not issued under the given CA'
       : `its certificate does not chain to the given CA (${signerPath.problem})`;
+  if (timeStampCas !== null && timeStamp === null)
+    return isPdf
+      ? '--stamp-roots requires a timestamp, and the proof has none'
+      : '--stamp-roots requires a timestamp, and an extracted statement has none: verify the PDF';
   if (timeStampPath?.ok === false)
-    return `its time stamp does not chain to the given roots (${timeStampPath.problem})`;
+    return `its timestamp does not chain to the given roots (${timeStampPath.problem})`;
   if (comparisons.some(({ matches }) => matches.length === 0))
     return 'the proof is genuine, but does not cover every given file';
   return null;
@@ -157,27 +185,33 @@ function formatTrust(
   const stamp = timeStamp && `${formatProofTime(timeStamp.atMs)}, by ${formatName(timeStamp.certificate)}`;
   return [
     `${signerPath.ok ? 'trusted CA' : 'UNTRUSTED CA'}: ${formatName(ca)}, SHA-256 ${ca.sha256}`,
-    stamp === null && (isPdf ? 'no time stamp' : 'no time stamp: if there is one, it is in the PDF'),
-    stamp !== null && `time stamp ${isAttested ? 'verified' : 'NOT verified'}: ${stamp}`,
+    stamp === null && (isPdf ? 'no timestamp' : 'no timestamp: if there is one, it is in the PDF'),
+    stamp !== null && `timestamp ${isAttested ? 'verified' : 'NOT verified'}: ${stamp}`,
     stamp !== null &&
       timeStampPath === null &&
       'To verify it, pass the roots that you trust with --stamp-roots FILE',
     signerPath.ok && [
-      `the certificates were valid at ${formatProofTime(atMs)}, ${isAttested ? 'which the time stamp attests' : 'a time that only the gateway claims'}`,
+      `the certificates were valid at ${formatProofTime(atMs)}, ${isAttested ? 'which the timestamp attests' : 'a time that only the gateway claims'}`,
       'revocation was not checked: ask the organisation whether it has revoked its CA',
     ],
   ];
 }
 
-const formatContentName = ({ label, name }: ContentRow): string =>
-  name === null ? label : `${label} (${name})`;
+function formatContentName({ label, name, isAlternative }: ContentRow): string {
+  if (name === null) return label;
+  return `${label} (${name}${isAlternative ? '; one of several alternatives' : ''})`;
+}
 
-const formatComparison = ({ file, matches }: Comparison): string =>
-  printable(
-    matches.length === 0
-      ? `NO MATCH: ${file} has none of the digests that the proof lists`
-      : `match: ${file} is ${matches.map(formatContentName).join(', ')}`,
-  );
+function formatComparison({ file, matches, hasOtherLineEndings }: Comparison): Lines {
+  if (matches.length === 0)
+    return printable(`NO MATCH: ${file} has none of the digests that the proof lists`);
+  return [
+    printable(`match: ${file} is ${matches.map(formatContentName).join(', ')}`),
+    hasOtherLineEndings && '  except for its line endings: the file has LF, and was sent with CRLF',
+    matches.every(({ isAlternative }) => isAlternative) &&
+      "  ! the recipient's mail client may have shown another alternative instead",
+  ];
+}
 
 function formatStatement({ statement }: IntactProof): Lines {
   const rows = [

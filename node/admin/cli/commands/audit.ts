@@ -37,7 +37,7 @@ import { organisation } from './policy-explain.ts';
 const PAGE_SIZE = 100;
 const ID_LENGTH = 18; // Enough for `certs show`.
 
-const stampRootsOption = option('FILE', 'Root certificates that you trust for time stamps');
+const stampRootsOption = option('FILE', 'Root certificates that you trust for timestamps');
 
 /** Also accepts the forms in which OpenSSL, Windows and browsers show it. */
 const sha256Fingerprint: ValueType<string> = {
@@ -212,7 +212,7 @@ export const commands: Commands = {
   'audit verify-delivery': command({
     summary: 'Verify a proof of delivery, and compare files with it',
     details:
-      'PROOF is the PDF, or the statement.p7m in it. Each FILE is compared with the digests of the message and its attachments. Needs no gateway or network. Exits with 1 unless the proof is unchanged, was issued under the given CA, and covers every FILE.',
+      'PROOF is the PDF, or the statement.p7m in it. Each FILE is compared with the digests of the message and its attachments. Needs no gateway or network. Exits with 1 unless the proof is unchanged, was issued under the given CA, and covers every FILE. With --stamp-roots, it must also have a timestamp under those roots.',
     args: { proof: arg('PROOF'), files: variadicArg('FILE', false) },
     options: {
       ca: option('FILE', "Root CA certificate of the sender's organisation"),

@@ -36,14 +36,14 @@ export function CommandsEditor({ value: commands, onChange }: FieldProps<Command
       <Hint>
         {t('commands.text')} {t('commands.several')}
       </Hint>
-      {Object.entries(defaultWords).map(([name, defaultWord]) => (
+      {Object.entries(defaultWords).map(([name, words]) => (
         <CommandRow
           key={name}
           name={name}
-          keywords={commands[name] ?? defaultWord}
+          keywords={commands[name] ?? words}
           onChange={(keywords) => {
             const { [name]: _, ...others } = commands;
-            onChange(keywords === defaultWord ? others : { ...commands, [name]: keywords });
+            onChange(String(keywords) === String(words) ? others : { ...commands, [name]: keywords });
           }}
         >
           <Hint>{t(`commands.own.${name}`)}</Hint>

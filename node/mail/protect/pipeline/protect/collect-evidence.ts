@@ -8,14 +8,27 @@ import { removeCommands, sanitizeLine } from '#domain/formats/mime/subject.ts';
 import { findAssistant } from '#domain/mail/assistant.ts';
 import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import type { ProofEvidence, ProofRecipient } from '#domain/mail/proof-evidence.ts';
-import type { OutgoingMail, PlannedMail } from '#domain/mail/stages.ts';
+import type { MessageVersion, OutgoingMail, PlannedMail } from '#domain/mail/stages.ts';
 import { isRecipientsCopy } from '#domain/policy/planning/plan-proof.ts';
-import { digestMessage } from '../content/message-digests.ts';
+import {
+  digestAllParts,
+  digestDisplayedParts,
+  digestReceived,
+  type PartDigests,
+} from '../content/message-digests.ts';
+import { hasEncryptedPart } from '../content/protected-part.ts';
 import { sealEvidence } from '../content/sealed-evidence.ts';
+import { unpackForPdf } from '../content/winmail.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
+import { unwrapOpaqueSignature } from './opaque-signature.ts';
 
 const FIELD_CHARS_MAX = 500;
 
+interface CommonEvidence extends Pick<ProofEvidence, 'spoolId' | 'sendTo'> {
+  readonly message: Omit<ProofEvidence['message'], keyof PartDigests>;
+}
+
+/** A `group` still has the attachments that a link will replace. */
 export interface EvidenceCollector {
   /** `keyIds` has the key that the copy is encrypted to for each address, such as `smime/<SHA-256>`. */
   forDelivery(
@@ -35,7 +48,7 @@ export function createEvidenceCollector(
   const requests = new Map(
     message.plans.flatMap(({ recipient, proof }) => (proof ? [[recipient, proof]] : [])),
   );
-  let common: Pick<ProofEvidence, 'spoolId' | 'sendTo' | 'message'> | undefined;
+  let common: CommonEvidence | undefined;
 
   function listRecipients({
     copy,
@@ -54,14 +67,26 @@ export function createEvidenceCollector(
   }
 
   function buildEvidence(
+    version: MessageVersion,
     recipients: readonly ProofRecipient[],
     protection: Omit<ProofEvidence['protection'], 'isEncryptedBySender'>,
   ): ProofEvidence {
     common ??= describeMessage(message, commands);
+    const isDisplayedByGateway = protection.method === 'pdf' || protection.method === 'webmail';
+    // The sender has the files inside `smime.p7m` and `winmail.dat`, and never sees these containers.
+    const content = unpackForPdf(
+      isDisplayedByGateway ? version : unwrapOpaqueSignature(version, settings.layout.scratch),
+    );
+    const parts = isDisplayedByGateway ? digestDisplayedParts(content) : digestAllParts(content);
+    const { isEncrypted } = message.facts;
+    // The proof is not encrypted, and a file's name can reveal as much as a subject.
+    const hidesNames = common.message.subject === null || (isEncrypted && version.isUnwrapped);
+    const attachments = parts.attachments.map((file) => (hidesNames ? { ...file, name: null } : file));
     return {
       ...common,
+      message: { ...common.message, ...parts, attachments },
       recipients,
-      protection: { ...protection, isEncryptedBySender: message.facts.isEncrypted },
+      protection: { ...protection, isEncryptedBySender: isEncrypted && hasEncryptedPart(content) },
     };
   }
 
@@ -76,7 +101,11 @@ export function createEvidenceCollector(
       }));
       if (recipients.length === 0) return {};
       const { encrypt, sign: signature } = group.copy.protection;
-      const evidence = buildEvidence(recipients, { method: encrypt ?? 'none', signature, hasLinkedFiles });
+      const evidence = buildEvidence(group.version, recipients, {
+        method: encrypt ?? 'none',
+        signature,
+        hasLinkedFiles,
+      });
       return {
         proof: { evidence: await seal(evidence), recipients: recipients.map(({ address }) => address) },
       };
@@ -87,16 +116,17 @@ export function createEvidenceCollector(
       const recipients =
         encrypt === 'webmail' || encrypt === 'pdf' || hasLinkedFiles ? listRecipients(group) : [];
       if (recipients.length === 0) return {};
-      const evidence = buildEvidence(recipients, { method: 'webmail', signature: null, hasLinkedFiles });
+      const evidence = buildEvidence(group.version, recipients, {
+        method: 'webmail',
+        signature: null,
+        hasLinkedFiles,
+      });
       return { openingEvidence: await Promise.all([evidence, withoutParts(evidence)].map(seal)) };
     },
   };
 }
 
-function describeMessage(
-  message: PlannedMail,
-  commands: ReadonlySet<string>,
-): Pick<ProofEvidence, 'spoolId' | 'sendTo' | 'message'> {
+function describeMessage(message: PlannedMail, commands: ReadonlySet<string>): CommonEvidence {
   const { header, entity, facts, plans } = message;
   const shorten = (text: string): string => sanitizeLine(text).slice(0, FIELD_CHARS_MAX).toWellFormed();
   const hidesSubject = plans.some(
@@ -113,7 +143,7 @@ function describeMessage(
       subject: hidesSubject ? null : shorten(removeCommands(facts.subject, commands)),
       messageId: messageId === null ? null : shorten(messageId),
       acceptedAt: new Date(header.session.receivedAtMs).toISOString(),
-      ...digestMessage(message),
+      received: digestReceived(message),
     },
   };
 }

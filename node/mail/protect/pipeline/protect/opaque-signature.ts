@@ -8,6 +8,7 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { contentFields, entityChunks, messageFields } from '#domain/formats/mime/split-header.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { CopyGroup } from '#domain/mail/copy-groups.ts';
+import type { MessageVersion } from '#domain/mail/stages.ts';
 import { extractSignedCmsContent } from '#domain/mail/structure/cms-structure.ts';
 import { contentEncryption } from '#domain/policy/planning/plan.ts';
 import { type MailContent, parseContent, parseContentChunks } from '../content/content.ts';
@@ -21,9 +22,14 @@ export function withoutOpaqueSignature(group: CopyGroup, ports: PipelinePorts): 
   const { version, copy } = group;
   const method = contentEncryption(copy.protection.encrypt);
   if (method === null || method === 'smime') return group;
-  if (!cache.has(version)) cache.set(version, extractSignedMessage(version, ports.settings.layout.scratch));
+  return { ...group, version: unwrapOpaqueSignature(version, ports.settings.layout.scratch) };
+}
+
+/** Returns any other message unchanged. */
+export function unwrapOpaqueSignature(version: MessageVersion, scratchFolder: string): MessageVersion {
+  if (!cache.has(version)) cache.set(version, extractSignedMessage(version, scratchFolder));
   const content = cache.get(version);
-  return content ? { ...group, version: { ...version, ...content } } : group;
+  return content ? { ...version, ...content } : version;
 }
 
 /** Returns null for any other message, and for signed content that is not a MIME entity. */

@@ -179,7 +179,7 @@ async function protectCopies(
       const linked = holdsFiles ? online[0] : files?.mailboxCopy;
       const mailboxLink = linked && { mailboxCopyIndex: linked.index };
       const keyIds = new Map(recipients.map(({ address }, i) => [address, result.encryptedTo?.[i]]));
-      const proof = await evidence.forDelivery(group, files !== null, keyIds);
+      const proof = await evidence.forDelivery(fullGroup, files !== null, keyIds);
       outgoing.push({ ...toOutgoing(group), zone, ...result, ...note, ...mailboxLink, ...proof });
       // The sender must learn if the only copy of the files cannot be delivered.
       for (const onlineCopy of online)

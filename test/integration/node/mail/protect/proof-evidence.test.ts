@@ -12,6 +12,9 @@ import type { ProofEvidence } from '#domain/mail/proof-evidence.ts';
 import { ruleSetSchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
 import { ruleChoicesSchema, ruleSetFromChoices } from '#domain/policy/templates/rule-set-choices.ts';
 import { openEvidence, sealEvidence } from '#node/mail/protect/pipeline/content/sealed-evidence.ts';
+import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import type { RewrittenMail } from '#node/mail/protect/pipeline/contracts/rewritten-mail.ts';
+import { createEvidenceCollector } from '#node/mail/protect/pipeline/protect/collect-evidence.ts';
 import { simpleTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import { winmailPart } from '#test/support/domain/formats/tnef/unpacked.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
@@ -60,6 +63,9 @@ describe('the command {proof}', () => {
       '{proof} Offer': 'none',
       '{proof} {secure} Offer': 'smime',
       '[secure] Offer {PROOF}': 'smime',
+      '{Nachweis} {sicher} Offer': 'smime',
+      '{bewijs} Offer': 'none',
+      '{preuve} Offer': 'none',
       '{proof} SECURE Offer': 'smime',
       'Offer - secure {proof}': 'smime',
     };
@@ -70,6 +76,15 @@ describe('the command {proof}', () => {
       assert.doesNotMatch(evidence.message.subject ?? '', /[{[]/);
       assert.doesNotMatch((await sending).mails[0]!.octets.toString(), /\{proof/i);
     }
+  });
+
+  it('has square brackets only if the rule set adds them', async () => {
+    await stage.publish(WIZARD);
+    const sending = stage.send(compose('[Proof] brochure'), [bob]);
+    assert.deepEqual(await listProved(sending), []);
+    assert.match((await sending).mails[0]!.octets.toString(), /^Subject: \[Proof\] brochure\r$/m);
+    await stage.publish({ commands: { proof_of_delivery: ['proof', '[proof]'] }, rules: [always(NOTHING)] });
+    assert.deepEqual(await listProved(stage.send(compose('[Proof] brochure'), [bob])), [bob]);
   });
 
   it('can be renamed, and is ignored in mail from outside', async () => {
@@ -128,6 +143,94 @@ describe('the action proof', () => {
     const spooled = { envelope: { sender: alice, recipients, dsn: {} } } as unknown as SpoolHeader;
     const proved = await listProved(stage.send(compose('Offer'), [], alice, 'inside', spooled));
     assert.deepEqual(proved.sort(), [bob, 'emil@example.org']);
+  });
+});
+
+const ALTERNATIVES = `Content-Type: multipart/mixed; boundary=m
+
+--m
+Content-Type: multipart/alternative; boundary=a
+
+--a
+Content-Type: multipart/related; boundary=r
+
+--r
+Content-Type: text/plain
+
+We terminate the contract.
+--r
+Content-Type: application/pdf; name=hidden.pdf
+
+termination
+--r--
+--a
+Content-Type: text/html
+
+Happy new year
+--a--
+--m
+Content-Type: application/pdf; name=card.pdf
+
+card
+--m--
+`;
+
+describe('the parts in the evidence', () => {
+  const listParts = ({ message }: ProofEvidence): unknown[] => [
+    ...message.texts.map(({ type, isAlternative }) => [type, isAlternative]),
+    ...message.attachments.map(({ name, isAlternative }) => [name, isAlternative]),
+  ];
+
+  it('are marked if the mail client chooses between them', async () => {
+    await stage.publish({ rules: [always(NOTHING, PROOF)] });
+    const [evidence] = await readEvidence(stage.send(compose('Offer', ALTERNATIVES), [bob]));
+    assert.deepEqual(listParts(evidence!), [
+      ['text/plain', true],
+      ['text/html', true],
+      ['card.pdf', undefined],
+      ['hidden.pdf', true],
+    ]);
+  });
+
+  it('are only those that a PDF or webmail shows', async () => {
+    await stage.publish({ rules: [always(NOTHING, PROOF)] });
+    const mail = (await stage.send(compose('Offer', ALTERNATIVES), [bob])).mail as unknown as RewrittenMail;
+    const { keys } = stage.gateway.ports;
+    const ports = { keys, settings: { layout: stage.gateway.layout } } as unknown as PipelinePorts;
+    const collector = createEvidenceCollector(mail, new Set(), ports);
+    const { copy } = mail.groups[0]!;
+    for (const encrypt of ['pdf', 'webmail'] as const) {
+      const group = { ...mail.groups[0]!, copy: { ...copy, protection: { ...copy.protection, encrypt } } };
+      const { proof } = await collector.forDelivery(group, false, new Map());
+      const { openingEvidence } = await collector.forOpening(group, false);
+      for (const sealed of [proof!.evidence, openingEvidence![0]!])
+        assert.deepEqual(listParts((await openEvidence(keys, sealed))!), [
+          ['text/html', undefined],
+          ['card.pdf', undefined],
+        ]);
+    }
+  });
+
+  it('are those inside an opaque signature', async () => {
+    await stage.publish({ rules: [always(NOTHING, PROOF)] });
+    const signer = ['-signer', 'cert.pem', '-inkey', 'key.pem', '-from', alice, '-to', bob];
+    const signed = partners[0]!.run(['smime', '-sign', '-nodetach', ...signer], ALTERNATIVES);
+    const [evidence] = await readEvidence(stage.send(signed.toString('latin1'), [bob]));
+    assert.partialDeepStrictEqual(evidence, {
+      message: { attachments: [{ name: 'card.pdf', sha256: hash('sha256', 'card') }] },
+      protection: { isEncryptedBySender: false },
+    });
+  });
+
+  it('have no names if the rule hides the subject', async () => {
+    await stage.publish({ rules: [always({ ...ENCRYPT, headers: 'hidden' }, PROOF)] });
+    const [evidence] = await readEvidence(stage.send(compose('Results', ALTERNATIVES), [bob]));
+    assert.deepEqual(evidence?.message.attachments[0], {
+      name: null,
+      sha256: hash('sha256', 'card'),
+      sizeBytes: 4,
+    });
+    assert.doesNotMatch(JSON.stringify(evidence), /\.pdf/);
   });
 });
 

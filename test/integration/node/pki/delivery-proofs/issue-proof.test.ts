@@ -159,18 +159,55 @@ describe('a proof of delivery in other programs', () => {
 describe('audit verify-delivery', () => {
   const withCa = (): string[] => [path('proof.pdf'), '--ca', path('root.pem')];
 
-  it('reports a time stamp as verified only with its root', async () => {
+  it('reports a timestamp as verified only with its root', async () => {
     const claimed = await expectSuccess(verify(...withCa()));
     assert.match(claimed, /^verified: .* no byte of the PDF has changed/);
-    assert.match(
-      claimed,
-      /time stamp NOT verified[\s\S]*only the gateway claims\nrevocation was not checked/,
-    );
+    assert.match(claimed, /timestamp NOT verified[\s\S]*only the gateway claims\nrevocation was not checked/);
     const attested = await expectSuccess(verify(...withCa(), '--stamp-roots', path('tsa-root.pem')));
-    assert.match(attested, /time stamp verified[\s\S]*which the time stamp attests/);
+    assert.match(attested, /timestamp verified[\s\S]*which the timestamp attests/);
     const { code, out } = await verify(...withCa(), '--stamp-roots', path('root.pem'));
     assert.equal(code, 1);
-    assert.match(out, /^NOT PROVEN: its time stamp[\s\S]*time stamp NOT verified/);
+    assert.match(out, /^NOT PROVEN: its timestamp[\s\S]*timestamp NOT verified/);
+  });
+
+  it('requires a timestamp if it is given roots for one', async () => {
+    runShell('pdfdetach -savefile statement.p7m proof.pdf');
+    for (const file of [save('unstamped.pdf', (await issue()).pdf), path('statement.p7m')]) {
+      const { code, out } = await verify(
+        file,
+        '--ca',
+        path('root.pem'),
+        '--stamp-roots',
+        path('tsa-root.pem'),
+      );
+      assert.equal(code, 1);
+      assert.match(out, /^NOT PROVEN: --stamp-roots requires a timestamp/);
+    }
+  });
+
+  it('recognises a text that was sent with CRLF, but not a binary file', async () => {
+    const firstLine = `${'x'.repeat(65_535)}\r\n`; // Its line ending spans two reads.
+    const attachments = [`${firstLine}one\r\ntwo\r\n`, '\0\r\n'].map((text) => ({
+      name: 'a',
+      ...toDigest(text),
+    }));
+    const proof = save(
+      'lines.pdf',
+      (await issue({ statement: sampleStatement(nowMs, { attachments }) })).pdf,
+    );
+    const compare = (text: string) => verify(proof, save('a', text), '--ca', path('root.pem'));
+    assert.match(await expectSuccess(compare(`${firstLine}one\ntwo\n`)), /except for its line endings/);
+    assert.doesNotMatch(await expectSuccess(compare(`${firstLine}one\r\ntwo\r\n`)), /line endings/);
+    assert.equal((await compare('\0\n')).code, 1);
+  });
+
+  it('warns if a file is only one of several alternatives', async () => {
+    const texts = [{ type: 'text/plain', ...toDigest('Goodbye'), isAlternative: true as const }];
+    const proof = save('choice.pdf', (await issue({ statement: sampleStatement(nowMs, { texts }) })).pdf);
+    const compare = (text: string) => expectSuccess(verify(proof, save('a', text), '--ca', path('root.pem')));
+    assert.match(await compare('Goodbye'), /may have shown another alternative/);
+    assert.doesNotMatch(await compare(CONTRACT), /may have shown another alternative/);
+    assert.match(readPages('choice.pdf'), /which version of the message.*text\/plain\s+One of several/s);
   });
 
   it('takes the fingerprint as OpenSSL prints it', async () => {
@@ -227,7 +264,7 @@ describe('audit verify-delivery', () => {
 });
 
 describe('issuing a proof', () => {
-  it('says so if the time stamp is missing', async () => {
+  it('says so if the timestamp is missing', async () => {
     const unavailable: TimeStampProvider = async () => ({
       token: null,
       reason: 'unreachable',
@@ -235,9 +272,17 @@ describe('issuing a proof', () => {
     });
     const document = await issue({ wantsTimeStamp: true }, { timeStamp: unavailable });
     assert.equal(document.timeStampProblem, 'unreachable');
-    assert.equal(document.fileName, 'proof-of-delivery-bob@partner.example.pdf');
     save('unstamped.pdf', document.pdf);
-    assert.match(readPages('unstamped.pdf'), /Time stamp +None/);
+    assert.match(readPages('unstamped.pdf'), /Timestamp +None/);
+  });
+
+  it('gives each proof a name of its own', async () => {
+    const date = statement.issuedAt.slice(0, 10);
+    const delivery = { kind: 'webmail', storedAt: null, firstOpenedAt: statement.issuedAt } as const;
+    const { fileName } = await issue();
+    assert.match(fileName, new RegExp(`^proof-of-delivery-${date}-bob@partner.example-\\w{8}.pdf$`));
+    assert.notEqual((await issue()).fileName, fileName);
+    assert.match((await issue({ statement: { ...statement, delivery } })).fileName, /^proof-of-opening-/);
   });
 
   it('shows each fact that limits what it proves', async () => {
@@ -259,6 +304,7 @@ describe('issuing a proof', () => {
         /^(?!.*Stored in).*was first opened/s,
       ],
       [{ message: { ...statement.message, subject: null } }, /Subject +\(withheld/],
+      [sampleStatement(nowMs, { attachments: [{ name: null, ...toDigest('') }] }), /\(name withheld\)/],
       [{ isDemo: true }, /Demo mode: no message left the gateway/],
     ];
     for (const [change, text] of expected) {

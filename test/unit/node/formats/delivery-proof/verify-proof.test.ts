@@ -76,7 +76,7 @@ const range = (start: number, end: number): number[] =>
 describe('a proof that an earlier release issued', () => {
   const cas = readCertificateFile(readFixture('root.pem'));
 
-  it('verifies, with its time stamp, whatever the date is now', () => {
+  it('verifies, with its timestamp, whatever the date is now', () => {
     const proof = readProof(ISSUED_PDF);
     const trust = checkTrust(proof, cas, readCertificateFile(readFixture('tsa-root.pem')));
     assert.deepEqual(proof.statement, sampleStatement(Date.parse(proof.statement.issuedAt)));
@@ -85,7 +85,7 @@ describe('a proof that an earlier release issued', () => {
     assert.equal(trust.atMs, proof.timeStamp?.atMs);
   });
 
-  it("is validated at the gateway's time unless its time stamp is verified", () => {
+  it("is validated at the gateway's time unless its timestamp is verified", () => {
     const proof = readProof(ISSUED_PDF);
     const issuedAtMs = Date.parse(proof.statement.issuedAt);
     assert.notEqual(proof.timeStamp?.atMs, issuedAtMs);
