@@ -14,7 +14,10 @@ import { ruleChoicesSchema, ruleSetFromChoices } from '#domain/policy/templates/
 import { openEvidence, sealEvidence } from '#node/mail/protect/pipeline/content/sealed-evidence.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { RewrittenMail } from '#node/mail/protect/pipeline/contracts/rewritten-mail.ts';
-import { createEvidenceCollector } from '#node/mail/protect/pipeline/protect/collect-evidence.ts';
+import {
+  createEvidenceCollector,
+  type EvidenceCollector,
+} from '#node/mail/protect/pipeline/protect/collect-evidence.ts';
 import { simpleTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import { winmailPart } from '#test/support/domain/formats/tnef/unpacked.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
@@ -181,6 +184,17 @@ describe('the parts in the evidence', () => {
     ...message.attachments.map(({ name, isAlternative }) => [name, isAlternative]),
   ];
 
+  const rewrite = async (message: string): Promise<RewrittenMail> =>
+    (await stage.send(message, [bob])).mail as unknown as RewrittenMail;
+
+  function createCollector(mail: RewrittenMail): EvidenceCollector {
+    const { ports, layout } = stage.gateway;
+    return createEvidenceCollector(mail, new Set(), {
+      ...ports,
+      settings: { layout },
+    } as unknown as PipelinePorts);
+  }
+
   it('are marked if the mail client chooses between them', async () => {
     await stage.publish({ rules: [always(NOTHING, PROOF)] });
     const [evidence] = await readEvidence(stage.send(compose('Offer', ALTERNATIVES), [bob]));
@@ -194,10 +208,9 @@ describe('the parts in the evidence', () => {
 
   it('are only those that a PDF or webmail shows', async () => {
     await stage.publish({ rules: [always(NOTHING, PROOF)] });
-    const mail = (await stage.send(compose('Offer', ALTERNATIVES), [bob])).mail as unknown as RewrittenMail;
+    const mail = await rewrite(compose('Offer', ALTERNATIVES));
     const { keys } = stage.gateway.ports;
-    const ports = { keys, settings: { layout: stage.gateway.layout } } as unknown as PipelinePorts;
-    const collector = createEvidenceCollector(mail, new Set(), ports);
+    const collector = createCollector(mail);
     const { copy } = mail.groups[0]!;
     for (const encrypt of ['pdf', 'webmail'] as const) {
       const group = { ...mail.groups[0]!, copy: { ...copy, protection: { ...copy.protection, encrypt } } };
@@ -209,6 +222,20 @@ describe('the parts in the evidence', () => {
           ['card.pdf', undefined],
         ]);
     }
+  });
+
+  it('are those of the copy, without names, if the gateway decrypted the message', async () => {
+    await stage.publish({ rules: [always(NOTHING, PROOF)] });
+    const headers = ['-from', alice, '-to', bob];
+    const encrypted = partners[0]!.run(['cms', '-encrypt', '-aes256', ...headers, 'cert.pem'], ALTERNATIVES);
+    const received = await rewrite(encrypted.toString('latin1'));
+    const { version } = (await rewrite(compose('Offer', ALTERNATIVES))).groups[0]!;
+    const group = { ...received.groups[0]!, version: { ...version, isUnwrapped: true } };
+    const { proof } = await createCollector(received).forDelivery(group, false, new Map());
+    assert.partialDeepStrictEqual(await openEvidence(stage.gateway.ports.keys, proof!.evidence), {
+      message: { attachments: [{ name: null, sha256: hash('sha256', 'card') }] },
+      protection: { isEncryptedBySender: false },
+    });
   });
 
   it('are those inside an opaque signature', async () => {
