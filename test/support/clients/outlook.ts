@@ -23,6 +23,7 @@ export interface OutlookDraft {
   bcc: OutlookRecipient[];
   subject: string;
   composeType?: 'reply' | 'forward';
+  itemClass?: string;
   headers: Record<string, string>;
   sessionData: Record<string, string>;
   customProperties: Record<string, string>;
@@ -141,6 +142,11 @@ export function officeRuntime(outlook: Outlook, beforeCall?: (name: string) => P
       () => ({ composeType: outlook.draft.composeType ?? 'newMail' }),
       requireMailbox(10),
     ),
+    getItemClassAsync: method(
+      'getItemClassAsync',
+      () => outlook.draft.itemClass ?? 'IPM.Note',
+      requireMailbox(14),
+    ),
     loadCustomPropertiesAsync: method('loadCustomPropertiesAsync', () => {
       const properties = { ...outlook.draft.customProperties };
       return {
@@ -166,9 +172,7 @@ export function officeRuntime(outlook: Outlook, beforeCall?: (name: string) => P
         },
         validateHeaders,
       ),
-      removeAsync: method('internetHeaders.removeAsync', (names: string[]) => {
-        for (const name of names) delete outlook.draft.headers[name];
-      }),
+      // There is no `removeAsync`, because it is unreliable in Outlook.
     },
     sessionData: {
       getAllAsync: method(

@@ -16,27 +16,37 @@ const toolbarButton = (composer) => composer.document.querySelector('[id$="-comp
 const popupBrowser = (composer) => composer.document.querySelector('.webextension-popup-browser');
 const localRoot = () => MailServices.accounts.localFoldersServer.rootFolder;
 
-function questionBrowser() {
+function dialogBrowser(path) {
   return [...Services.wm.getEnumerator('mail:extensionPopup')]
     .map((dialog) => dialog.document.getElementById('requestFrame'))
-    .find((browser) => browser?.currentURI?.filePath === '/confirm.html');
+    .find((browser) => browser?.currentURI?.filePath === path);
 }
+
+const questionBrowser = () => dialogBrowser('/confirm.html');
 
 /** Extension pages run in another process. */
 function evaluate(browser, script, ...args) {
   return getMarionetteCommandsActorProxy(() => browser.browsingContext).executeScript(script, args, {});
 }
 
-export async function install(base64, smtpPort) {
-  const path = PathUtils.join(PathUtils.profileDir, 'sealgate.xpi');
+export async function installExtension(base64) {
+  const path = await IOUtils.createUniqueFile(PathUtils.profileDir, 'extension.xpi');
   await IOUtils.write(path, Uint8Array.fromBase64(base64));
   const installation = await AddonManager.getInstallForFile(await IOUtils.getFile(path));
   const { id } = await installation.install();
   const extension = await until('the extension', () => WebExtensionPolicy.getByID(id)?.extension);
   await until('the background page', () => extension.backgroundState === 'running');
+  return extension.warnings;
+}
+
+export async function uninstallExtension(id) {
+  await (await AddonManager.getAddonByID(id)).uninstall();
+}
+
+export function install(base64, smtpPort) {
   MailServices.accounts.defaultAccount.incomingServer.prettyName = 'Work';
   MailServices.outgoingServer.defaultServer.QueryInterface(Ci.nsISmtpServer).port = smtpPort;
-  return extension.warnings;
+  return installExtension(base64);
 }
 
 export function addList(name, addresses) {
@@ -78,23 +88,34 @@ export async function compose(draft) {
   return id;
 }
 
+const listMessages = (flag) =>
+  MailServices.accounts.allFolders
+    .filter((folder) => folder.getFlag(Ci.nsMsgFolderFlags[flag]))
+    .flatMap((folder) => [...folder.messages].map((message) => folder.getUriForMsg(message)));
+
 export async function save(id, kind) {
   const composer = composers[id];
+  const flag = { Draft: 'Drafts', AutoSave: 'Drafts', Template: 'Templates', Outbox: 'Queue' }[kind];
+  const earlier = listMessages(flag);
   let isSaved = false;
   composer.addEventListener('aftersave', () => {
     isSaved = true;
   });
-  await composer[`SaveAs${kind}`]();
-  await until('the message to be saved', () => isSaved && !composer.gSaveOperationInProgress);
-  const subject = composer.document.getElementById('msgSubject').value;
-  await close(id);
-  const find = () =>
-    MailServices.accounts.allFolders
-      .filter((folder) => folder.getFlag(Ci.nsMsgFolderFlags[`${kind}s`]))
-      .flatMap((folder) => [...folder.messages])
-      .find((message) => message.mime2DecodedSubject === subject);
-  const message = await until('the saved message', find);
-  return message.folder.getUriForMsg(message);
+  if (kind === 'Outbox') {
+    await send(id, 'SendMessageLater');
+  } else {
+    await (kind === 'AutoSave' ? composer.AutoSave() : composer[`SaveAs${kind}`]());
+    await until('the message to be saved', () => isSaved && !composer.gSaveOperationInProgress);
+    await close(id);
+  }
+  return until('the saved message', () => listMessages(flag).find((uri) => !earlier.includes(uri)));
+}
+
+export function store(folderName, text) {
+  const root = localRoot().QueryInterface(Ci.nsIMsgLocalMailFolder);
+  const folder = root.getChildNamed(folderName) ?? root.createLocalSubfolder(folderName);
+  if (folderName === 'Drafts') folder.setFlag(Ci.nsMsgFolderFlags.Drafts);
+  return folder.getUriForMsg(folder.QueryInterface(Ci.nsIMsgLocalMailFolder).addMessage(text));
 }
 
 export function reopen(uri, type) {
@@ -168,6 +189,17 @@ export async function send(id, command) {
 
 export function readQuestion() {
   return evaluate(questionBrowser(), "return document.getElementById('warnings')?.innerText");
+}
+
+export function readWarning() {
+  const browser = dialogBrowser('/header-lost.html');
+  return browser ? evaluate(browser, "return document.getElementById('warnings')?.innerText") : null;
+}
+
+export async function closeWarning() {
+  const script = "setTimeout(() => document.getElementById('close').click())";
+  await evaluate(dialogBrowser('/header-lost.html'), script);
+  await until('the warning to close', () => !dialogBrowser('/header-lost.html'));
 }
 
 export async function answer(id, choice) {

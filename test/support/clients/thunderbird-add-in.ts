@@ -47,7 +47,7 @@ export interface ComposeWindow {
   /** Puts the message into the Outbox, and then sends the Outbox. */
   sendLater(): Promise<void>;
   /** Closes the window, and returns the URI of the saved message. */
-  save(kind: 'Draft' | 'Template'): Promise<string>;
+  save(kind: 'Draft' | 'AutoSave' | 'Template' | 'Outbox'): Promise<string>;
   screenshot(name: string): Promise<void>;
 }
 
@@ -56,7 +56,16 @@ export interface ThunderbirdAddIn {
   readonly warnings: readonly string[];
   addList(name: string, addresses: readonly string[]): Promise<void>;
   compose(message: NewMessage): Promise<ComposeWindow>;
-  reopen(uri: string, as: 'Draft' | 'Template' | 'EditAsNew' | 'ForwardInline'): Promise<ComposeWindow>;
+  /** Puts a message into a local folder, and returns its URI. */
+  store(folder: 'Received' | 'Drafts', message: string): Promise<string>;
+  reopen(
+    uri: string,
+    as: 'Draft' | 'Template' | 'EditAsNew' | 'Reply' | 'ForwardInline',
+  ): Promise<ComposeWindow>;
+  installExtension(xpi: Buffer): Promise<void>;
+  uninstallExtension(id: string): Promise<void>;
+  /** Waits for the warning about a message that has been sent, closes it, and returns its text. */
+  dismissWarning(): Promise<string>;
   setDarkMode(isDark: boolean): Promise<void>;
   closeWindows(): Promise<void>;
 }
@@ -126,6 +135,14 @@ export async function installAddIn(
     warnings: await run<string[]>('install', xpi.toString('base64'), smtpPort),
     addList: (name, addresses) => run('addList', name, addresses),
     compose: async (message) => composeWindow(await run('compose', message)),
+    store: (folder, message) => run('store', folder, message),
+    installExtension: (other) => run('installExtension', other.toString('base64')),
+    uninstallExtension: (id) => run('uninstallExtension', id),
+    async dismissWarning() {
+      const text = await waitForText(() => run('readWarning'), Boolean);
+      await run('closeWarning');
+      return text;
+    },
     reopen: async (uri, as) => composeWindow(await run('reopen', uri, as)),
     setDarkMode: (isDark) => run('setPreference', 'ui.systemUsesDarkTheme', Number(isDark)),
     closeWindows: () => run('closeAll'),

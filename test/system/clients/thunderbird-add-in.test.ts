@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
+import { createZip } from '#node/formats/zip/zip-file.ts';
 import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import { startThunderbird, type Thunderbird } from '#test/support/clients/thunderbird.ts';
 import {
@@ -13,6 +14,7 @@ import {
   type ThunderbirdAddIn,
 } from '#test/support/clients/thunderbird-add-in.ts';
 import { type AddInClient, runAddInGateway } from '#test/support/gateway/add-in.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { ALICE, type ClientStage, clientStage, PKCS12_PASSWORD, type SmimeUser } from './stage.ts';
 import { PAT, SAM } from './thunderbird-stage.ts';
 
@@ -158,6 +160,125 @@ describe('the Encrypt button', () => {
   });
 });
 
+describe('a saved message', () => {
+  beforeEach(() => stage.publishRules({ choices: { otherMail: 'unchanged' } }));
+
+  const message = (from: string, to: string, subject: string, ...fields: string[]): string =>
+    [`From: ${from}`, `To: ${to}`, `Subject: ${subject}`, ...fields, '', SECRET, ''].join('\r\n');
+  const readHeader = async (window: ComposeWindow): Promise<string | undefined> => {
+    await window.openPopup();
+    await window.waitForPopup(/rules decide|The gateway encrypts it/);
+    await window.closePopup();
+    return (await window.read()).headers[HEADER];
+  };
+
+  // Replies and drafts take their sender from the identity, which `compose` sets.
+  before(() => compose({}));
+
+  for (const as of ['Reply', 'ForwardInline', 'EditAsNew'] as const) {
+    it(`keeps the button in a draft that began as ${as}`, async () => {
+      const original = await addIn.store('Received', message(SAM, ALICE, `Question ${as}`));
+      const window = await addIn.reopen(original, as);
+      await window.edit({ from: ALICE, to: SAM });
+      await pressEncrypt(window);
+      assertEncrypted(await sendWithoutQuestion(await addIn.reopen(await window.save('Draft'), 'Draft')));
+    });
+  }
+
+  it('keeps the button through a template, autosave, a second save and the Outbox', async () => {
+    const template = await (await compose({ subject: 'Größere Änderung' })).save('Template');
+    let window = await addIn.reopen(template, 'Template');
+    await pressEncrypt(window);
+    for (const kind of ['AutoSave', 'Draft'] as const) {
+      window = await addIn.reopen(await window.save(kind), 'Draft');
+      await window.waitForButton(ENCRYPT);
+    }
+    assertEncrypted(await sendWithoutQuestion(await addIn.reopen(await window.save('Outbox'), 'EditAsNew')));
+  });
+
+  it('keeps the button of a draft from another computer, also if another draft looks the same', async () => {
+    await addIn.store('Drafts', message(ALICE, SAM, 'Elsewhere'));
+    const uri = await addIn.store('Drafts', message(ALICE, SAM, 'Elsewhere', `${HEADER}: yes`));
+    await addIn.store('Drafts', message(ALICE, SAM, 'Elsewhere'));
+    assert.equal(await readHeader(await addIn.reopen(uri, 'Draft')), 'yes');
+  });
+
+  it('keeps the button of a draft that is in no Drafts folder', async () => {
+    const uri = await addIn.store('Received', message(ALICE, SAM, 'Moved', `${HEADER}: yes`));
+    assert.equal(await readHeader(await addIn.reopen(uri, 'Draft')), 'yes');
+  });
+
+  it('does not take the button from the message that it answers, or from another draft', async () => {
+    await addIn.store('Drafts', message(ALICE, TOM, 'Re: Marked', `${HEADER}: yes`));
+    const original = await addIn.store('Received', message(SAM, ALICE, 'Marked', `${HEADER}: yes`));
+    const reply = await addIn.reopen(original, 'Reply');
+    assert.equal(await readHeader(await addIn.reopen(await reply.save('Draft'), 'Draft')), undefined);
+  });
+});
+
+describe('another extension that replaces the custom headers', () => {
+  const ID = 'labels@client.example';
+  /** The subject chooses when it does so. */
+  const SCRIPT = `
+    const details = { customHeaders: [{ name: 'X-Label', value: 'internal' }] };
+    const { onBeforeSend } = messenger.compose;
+    onBeforeSend.addListener((_tab, { subject }) => {
+      if (subject === 'Last word') onBeforeSend.addListener(() => ({ details }));
+      return subject === 'On sending' ? { details } : {};
+    });
+    const timer = setInterval(async () => {
+      for (const { id } of await messenger.tabs.query({ type: 'messageCompose' })) {
+        if ((await messenger.compose.getComposeDetails(id)).subject !== 'While writing') continue;
+        clearInterval(timer);
+        await messenger.compose.setComposeDetails(id, details);
+      }
+    }, 200);
+  `;
+
+  before(async () => {
+    await stage.publishRules({ choices: { otherMail: 'unchanged' } });
+    const manifest = JSON.stringify({
+      manifest_version: 2,
+      name: 'Labels',
+      version: '1',
+      browser_specific_settings: { gecko: { id: ID } },
+      permissions: ['compose'],
+      background: { scripts: ['background.js'] },
+    });
+    const files = Object.entries({ 'manifest.json': manifest, 'background.js': SCRIPT });
+    await addIn.installExtension(
+      await createZip(files.map(([name, text]) => ({ name, bytes: Buffer.from(text) }))),
+    );
+  });
+  after(() => addIn.uninstallExtension(ID));
+
+  it('does not turn the button off while the user writes', async () => {
+    const window = await compose({});
+    await pressEncrypt(window);
+    await window.edit({ subject: 'While writing' });
+    await until(async () => {
+      const { headers } = await window.read();
+      return headers['x-label'] === 'internal' && headers[HEADER] === 'yes';
+    }, 30_000);
+    assertEncrypted(await sendWithoutQuestion(window));
+  });
+
+  it('does not remove the header after the check before sending', async () => {
+    const window = await compose({ subject: 'On sending' });
+    await pressEncrypt(window);
+    const delivered = await sendWithoutQuestion(window);
+    assert.match(delivered.toString(), /^X-Label: internal/im);
+    assertEncrypted(delivered);
+  });
+
+  it('causes a warning if it still has the last word', async () => {
+    const window = await compose({ subject: 'Last word' });
+    await pressEncrypt(window);
+    assert.ok((await sendWithoutQuestion(window)).includes(SECRET));
+    assert.match(await addIn.dismissWarning(), /^Another extension removed .* “Last word”/);
+  });
+});
+
 describe('the preview', () => {
   before(async () => {
     const window = await compose({ from: BEA });
@@ -226,6 +347,15 @@ describe('the preview', () => {
     await window.answer('cancel');
     await window.edit({ cc: '' });
     assertEncrypted(await sendWithoutQuestion(window));
+  });
+
+  it('asks before sending to a recipient without a lock who was typed after a full lock', async () => {
+    const window = await compose({ from: BEA });
+    await window.waitForButton('Sealgate: 1 of 1 encrypted');
+    await window.typeRecipient(TOM);
+    assert.equal(await window.send(), `Encryption is not guaranteed for: ${TOM}`);
+    await window.answer('cancel');
+    await window.waitForButton('Sealgate: 1 of 2 encrypted');
   });
 
   it('asks before sending if a lock has gone, also in a reopened draft', async () => {

@@ -7,7 +7,7 @@
  * @typedef {object} Adapter What a client provides for one draft. Every method returns a promise, and rejects on failure.
  * @property {() => Promise<Draft>} readDraft
  * @property {() => Promise<string | null>} readHeader The value of `SealgateAddIn.HEADER`, or null.
- * @property {(value: string | null) => Promise<unknown>} writeHeader Null removes the header.
+ * @property {(value: string | null) => Promise<unknown>} writeHeader Null removes the header, or sets it to `no`.
  * @property {Store} profile Outlives the draft. Holds tokens, and what the gateway said about each domain.
  * @property {Store} draftState Belongs to this draft, and is shared by all scripts that work on it.
  *
@@ -25,6 +25,7 @@
  * @property {string[]} [unresolved] Names of recipients without an address, such as a list that the client cannot expand.
  * @property {string[]} [newsgroups] These do not pass through the gateway.
  * @property {boolean} [isEndToEnd] The client encrypts the message itself.
+ * @property {boolean} [isInvitation] Outlook sends a forwarded invitation without the header, although it can be read back.
  *
  * @typedef {object} View What to show. It is plain JSON.
  * @property {Phase} phase Every phase but `ready` has a text, `phase.<phase>`.
@@ -36,9 +37,9 @@
  * @property {{ address: string, result: string, isLocked: boolean }[]} recipients Empty unless the phase is `ready`.
  *
  * @typedef {'ready' | 'checking' | 'no-recipients' | 'signed-out' | 'preview-off' | 'other-account' | 'end-to-end'
- *   | 'unreachable' | 'rate-limited' | 'too-many-recipients' | 'not-your-address' | 'invalid' | 'header-failed'} Phase
+ *   | 'invitation' | 'unreachable' | 'rate-limited' | 'too-many-recipients' | 'not-your-address' | 'invalid' | 'header-failed'} Phase
  *
- * @typedef {{ kind: 'bounce' | 'lock-lost' | 'other-account' | 'newsgroups', addresses: string[] }} Warning
+ * @typedef {{ kind: 'bounce' | 'lock-lost' | 'no-lock' | 'other-account' | 'newsgroups', addresses: string[] }} Warning
  * @typedef {(key: string, values?: Record<string, string | number>) => string} Translate
  *
  * @typedef {object} Session
@@ -59,6 +60,10 @@ var SealgateAddIn = (() => {
   const SEND_TIMEOUT_MS = 2500;
   const LOCAL_TIMEOUT_MS = 1000;
   const STATUS_LIFETIME_MS = 10 * 60 * 1000;
+  /** Sending completes a half-typed address, so its preview can appear just before the check, too late to be read. */
+  const READING_TIME_MS = 1500;
+  /** Until when the user takes every external recipient to have a lock. */
+  const FULL_LOCK_KEY = 'full-lock-until';
   const DEFAULT_RETRY_SECONDS = 10;
   const LISTED_ADDRESSES = 5;
   const LOCKED_RESULTS = ['smime', 'openpgp', 'tls', 'pdf', 'webmail', 'encrypted'];
@@ -75,7 +80,14 @@ var SealgateAddIn = (() => {
   const tokenKey = (draft) => `token:${lowerCase(draft.from)}`;
   const statusKey = (draft) => `status:${senderDomain(draft)}`;
   const isPreviewed = (header) => header !== null && PREVIEWED.test(header);
-  const isButton = (header) => header !== null && lowerCase(header) !== 'no' && !isPreviewed(header);
+  const isButton = (header) => normalizeHeader(header) !== null && !isPreviewed(header);
+
+  /** `no` means the same as no header. */
+  function normalizeHeader(value) {
+    const header = (value || '').trim();
+    if (header === '' || lowerCase(header) === 'no') return null;
+    return header;
+  }
 
   function exceptions(header) {
     const list = PREVIEWED.exec(header)[1] || '';
@@ -153,6 +165,7 @@ var SealgateAddIn = (() => {
 
   /** The reason why the gateway need not be asked for a preview, or null. */
   function localPhase({ draft, status, token }) {
+    if (draft.isInvitation) return 'invitation';
     if (!status) return 'checking';
     if (!status.button) return 'other-account';
     if (draft.isEndToEnd) return 'end-to-end';
@@ -193,7 +206,7 @@ var SealgateAddIn = (() => {
   }
 
   /** @returns {Warning[]} */
-  function toWarnings(snapshot) {
+  function toWarnings(snapshot, sentAt) {
     const { draft, header, state, status } = snapshot;
     const recipients = allRecipients(draft);
     const locked = state.locked.filter((address) => recipients.includes(address));
@@ -215,6 +228,12 @@ var SealgateAddIn = (() => {
         unlocked = exceptions(header).map(lowerCase).concat(withResult('unencrypted', 'undecided'));
       }
       warnings.push({ kind: 'lock-lost', addresses: locked.filter((address) => unlocked.includes(address)) });
+      if (sentAt < snapshot.fullLockUntil) {
+        const known = locked.concat(safe);
+        let added = recipients.filter((address) => unlocked.includes(address) && !known.includes(address));
+        if (!isPreviewed(header)) added = added.concat(draft.unresolved || []);
+        warnings.push({ kind: 'no-lock', addresses: added.concat(draft.newsgroups || []) });
+      }
     }
     return warnings.filter(({ addresses }) => addresses.length > 0);
   }
@@ -241,12 +260,17 @@ var SealgateAddIn = (() => {
     let lastKnown = null;
 
     function readSnapshot() {
-      return Promise.all([adapter.readDraft(), adapter.readHeader(), adapter.draftState.get('state')]).then(
-        ([draft, value, stored]) => {
-          const header = (value || '').trim() || null;
-          const state = stored || initialState(draft, header);
+      const stored = ['state', FULL_LOCK_KEY].map((key) => adapter.draftState.get(key));
+      return Promise.all([adapter.readDraft(), adapter.readHeader(), ...stored]).then(
+        ([draft, value, storedState, fullLockUntil]) => {
+          const header = normalizeHeader(value);
+          const state = storedState || initialState(draft, header);
           const profile = [statusKey(draft), tokenKey(draft)].map((key) => adapter.profile.get(key));
-          return Promise.all(profile).then(([status, token]) => ({ draft, header, state, status, token }));
+          return Promise.all(profile).then(([domainStatus, token]) => {
+            let status = domainStatus;
+            if (draft.isInvitation) status = { button: false, preview: false, checkedAt: Date.now() };
+            return { draft, header, state, status, token, fullLockUntil: fullLockUntil || 0 };
+          });
         }
       );
     }
@@ -272,7 +296,7 @@ var SealgateAddIn = (() => {
           .writeHeader(header)
           .then(() => adapter.readHeader())
           .then((value) => {
-            if ((value || null) !== header) throw new Error('The header was not set');
+            if (normalizeHeader(value) !== header) throw new Error('The header was not set');
           });
       }
       return written.then(() => adapter.draftState.set('state', state)).then(() => committed);
@@ -365,11 +389,11 @@ var SealgateAddIn = (() => {
       return latestRefresh;
     }
 
-    const peek = () => withSnapshot((snapshot) => toView(snapshot));
+    const peek = () => withSnapshot((snapshot) => toView(snapshot)).then(noteShown);
 
     function refresh(options) {
       const force = Boolean(options && options.force);
-      return startRefresh(force, force);
+      return startRefresh(force, force).then(noteShown);
     }
 
     function setEncrypt(isOn) {
@@ -384,10 +408,27 @@ var SealgateAddIn = (() => {
           changes = { locked: state.lockedBeforeButton || [] };
         }
         return commit(snapshot, next, changes).then(toView, () => toView(snapshot, 'header-failed'));
-      });
+      }).then(noteShown);
+    }
+
+    /** Notes whether a view that the client is about to show has a lock for every external recipient. */
+    function noteShown(view) {
+      if (view.encrypt || !['ready', 'no-recipients'].includes(view.phase)) return view;
+      const external = view.recipients.filter(({ result }) => result !== 'internal');
+      const isFullLock = external.length > 0 && external.every(({ isLocked }) => isLocked);
+      return adapter.draftState
+        .get(FULL_LOCK_KEY)
+        .then((until) => {
+          let next = Number.MAX_SAFE_INTEGER;
+          if (!isFullLock) next = Math.min(until || 0, Date.now() + READING_TIME_MS);
+          return next !== (until || 0) && adapter.draftState.set(FULL_LOCK_KEY, next);
+        })
+        .then(() => view);
     }
 
     function checkSend() {
+      const sentAt = Date.now();
+      const findWarnings = (snapshot) => toWarnings(snapshot, sentAt);
       const refreshed = withSnapshot((snapshot) => snapshot).then(({ header, state, token }) => {
         if (token || header || state.locked.length > 0) return startRefresh(false, true);
         return null;
@@ -397,9 +438,9 @@ var SealgateAddIn = (() => {
         generation += 1;
         latestRefresh = withSnapshot(carryOverHeader).then(toView);
         latestRefresh.catch(() => {});
-        return settleWithin(withSnapshot(toWarnings), LOCAL_TIMEOUT_MS, null).then((warnings) => {
+        return settleWithin(withSnapshot(findWarnings), LOCAL_TIMEOUT_MS, null).then((warnings) => {
           if (warnings || !lastKnown) return warnings || [];
-          return toWarnings(lastKnown);
+          return findWarnings(lastKnown);
         });
       });
     }
@@ -460,5 +501,5 @@ var SealgateAddIn = (() => {
     return translate(`warning.${kind}`, { list });
   }
 
-  return { HEADER, isButton, mergeHeaders, settleWithin, createSession, translator, describeWarning };
+  return { HEADER, normalizeHeader, isButton, mergeHeaders, settleWithin, createSession, translator, describeWarning };
 })();

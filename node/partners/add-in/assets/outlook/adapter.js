@@ -39,7 +39,7 @@ var SealgateOutlookAdapter = (() => {
     recipientType !== 'distributionList' && SMTP_ADDRESS.test(emailAddress);
   const toAddresses = (recipients) => recipients.filter(isResolved).map(({ emailAddress }) => emailAddress);
 
-  function toDraft(sender, [to, cc, bcc], subject, reply) {
+  function toDraft(sender, [to, cc, bcc], subject, reply, isInvitation) {
     const from = sender.emailAddress || Office.context.mailbox.userProfile.emailAddress;
     if (!SMTP_ADDRESS.test(from)) throw new Error('The sender has no SMTP address');
     const unresolved = to
@@ -54,6 +54,7 @@ var SealgateOutlookAdapter = (() => {
       subject: subject || '',
       reply,
       unresolved,
+      isInvitation,
     };
   }
 
@@ -136,14 +137,22 @@ var SealgateOutlookAdapter = (() => {
 
     const isReplyOrForward = () => readComposeType().then((type) => type !== 'newMail');
 
+    function isMeetingMessage() {
+      if (!supports('1.14')) return Promise.resolve(false);
+      return call(item, 'getItemClassAsync').then(
+        (itemClass) => /^IPM\.(Schedule\.Meeting|Appointment)/i.test(itemClass),
+        () => false
+      );
+    }
+
     /** Outlook on the web allows three simultaneous calls for recipients and the subject. */
     function readDraft() {
       const read = (field) => call(item[field], 'getAsync');
       const draft = lastRead
         .then(() => Promise.all(['to', 'cc', 'bcc'].map(read)))
         .then((recipients) =>
-          Promise.all([read('from'), read('subject'), isReplyOrForward()]).then(([from, subject, reply]) =>
-            toDraft(from, recipients, subject, reply)
+          Promise.all([read('from'), read('subject'), isReplyOrForward(), isMeetingMessage()]).then(([from, subject, reply, isInvitation]) =>
+            toDraft(from, recipients, subject, reply, isInvitation)
           )
         );
       lastRead = draft.catch(() => {});
@@ -151,12 +160,10 @@ var SealgateOutlookAdapter = (() => {
     }
 
     const readHeader = () =>
-      call(item.internetHeaders, 'getAsync', [HEADER]).then((headers) => (headers || {})[HEADER] || null);
+      call(item.internetHeaders, 'getAsync', [HEADER]).then((headers) => SealgateAddIn.normalizeHeader((headers || {})[HEADER]));
 
-    function setHeader(value) {
-      if (value === null) return call(item.internetHeaders, 'removeAsync', [HEADER]);
-      return call(item.internetHeaders, 'setAsync', { [HEADER]: value });
-    }
+    /** Some versions of Outlook cannot remove a header, and others cannot set it again afterwards. */
+    const setHeader = (value) => call(item.internetHeaders, 'setAsync', { [HEADER]: value || 'no' });
 
     const isEncryptionRequested = () => draftState.get(REQUESTED_KEY).then(Boolean);
 

@@ -8,6 +8,7 @@
   const DEADLINE_MS = 4500;
   /** The button has no such limit. It may need two calls to the gateway before it can set the header. */
   const BUTTON_DEADLINE_MS = 30 * 1000;
+  const RESTORATION_DEADLINE_MS = 3500;
   const PROMPT_CHARS_MAX = 500;
 
   const domain = (address) => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
@@ -63,10 +64,21 @@
     });
   }
 
-  /** The sender clicked Encrypt, and that failed or is not finished. */
-  function isRequestUnmet({ adapter }) {
-    return Promise.all([adapter.isEncryptionRequested(), adapter.readHeader()]).then(
-      ([isRequested, header]) => isRequested && !SealgateAddIn.isButton(header)
+  /** If the sender clicked Encrypt, there is a reason to ask until Outlook has confirmed the header. */
+  function checkRequest({ adapter, session, translate }, reasons) {
+    const unconfirmed = translate('phase.header-failed');
+    const confirm = (header) => {
+      reasons.splice(reasons.indexOf(unconfirmed), 1);
+      if (!SealgateAddIn.isButton(header)) reasons.unshift(translate('outlook.notSet'));
+    };
+    return SealgateAddIn.settleWithin(session.restoration, RESTORATION_DEADLINE_MS, 'unchanged').then((outcome) =>
+      adapter
+        .isEncryptionRequested()
+        .catch(() => false)
+        .then((isRequested) => {
+          if (isRequested || outcome === 'failed') reasons.unshift(unconfirmed);
+          return isRequested && adapter.readHeader().then(confirm, () => {});
+        })
     );
   }
 
@@ -81,14 +93,7 @@
     const { session, translate } = draft;
     const add = (warning) => reasons.push(SealgateAddIn.describeWarning(warning, translate));
     const isAboutAccount = ({ kind }) => kind === 'other-account';
-    const request = session.restoration.then((outcome) =>
-      isRequestUnmet(draft)
-        .catch(() => false)
-        .then((isUnmet) => {
-          if (isUnmet) reasons.unshift(translate('outlook.notSet'));
-          else if (outcome === 'failed') reasons.unshift(translate('phase.header-failed'));
-        })
-    );
+    const request = checkRequest(draft, reasons);
     const check = session.checkSend().then((warnings) => {
       if (warnings.length === 0) return null;
       warnings.filter((warning) => !isAboutAccount(warning)).forEach(add);

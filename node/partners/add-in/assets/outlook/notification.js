@@ -42,6 +42,7 @@ var SealgateOutlookNotification = (() => {
 
   function explainUnmetRequest({ phase, from, hasButton }, translate) {
     if (phase === 'other-account') return translate('phase.other-account', { address: from });
+    if (phase === 'invitation') return translate('phase.invitation');
     if (phase === 'unreachable' && !hasButton) return translate('outlook.unreachable');
     return translate('outlook.notSet');
   }

@@ -9,11 +9,14 @@ const RETRY_MS = 30_000;
 /** Polling a very large draft takes no more than one part in this many of the time. */
 const POLL_COST_FACTOR = 20;
 const RETRY_PHASES = ['unreachable', 'rate-limited', 'header-failed'];
+const DIALOG = { type: 'popup', width: 460, height: 260 };
 const VIEW_METHODS = ['peek', 'refresh', 'setEncrypt'];
 const SIGN_IN_METHODS = ['requestCode', 'submitCode', 'signOut'];
 
 /** By tab ID. `refreshAt` is the time from which a refresh is due, if one is. */
 const composers = new Map();
+/** By tab ID, the header of each message that is being sent. Its window may close before Thunderbird reports the result. */
+const outgoingHeaders = new Map();
 
 /** @param {View} view */
 function buttonState({ hasButton, encrypt, phase, recipients }) {
@@ -86,12 +89,7 @@ function getComposer(tabId) {
 async function confirmSending(composer, warnings) {
   const answer = Promise.withResolvers();
   composer.question = { warnings, answer: answer.resolve };
-  const dialog = await messenger.windows.create({
-    type: 'popup',
-    url: `confirm.html?tab=${composer.tabId}`,
-    width: 460,
-    height: 260,
-  });
+  const dialog = await messenger.windows.create({ ...DIALOG, url: `confirm.html?tab=${composer.tabId}` });
   const onRemoved = (windowId) => windowId === dialog.id && answer.resolve(false);
   messenger.windows.onRemoved.addListener(onRemoved);
   messenger.windows.get(dialog.id).catch(() => answer.resolve(false));
@@ -101,18 +99,39 @@ async function confirmSending(composer, warnings) {
   return isConfirmed;
 }
 
+/**
+ * Another extension's listener may run after ours and replace the custom headers. Thunderbird calls listeners in the order
+ * in which they were added, including one that is added meanwhile, so this one comes last.
+ */
+function repairHeaderLast(composer) {
+  composer.lastListener ??= async (tab) => {
+    if (tab.id !== composer.tabId) return {};
+    try {
+      outgoingHeaders.set(tab.id, await composer.adapter.repairHeader());
+      return {};
+    } catch (error) {
+      console.error(error);
+      return { cancel: true };
+    }
+  };
+  messenger.compose.onBeforeSend.removeListener(composer.lastListener);
+  messenger.compose.onBeforeSend.addListener(composer.lastListener);
+}
+
 messenger.compose.onBeforeSend.addListener(async (tab) => {
   const composer = getComposer(tab.id);
   composer.isSending = true;
   try {
+    repairHeaderLast(composer);
     await composer.adapter.restored;
     composer.adapter.forgetLists();
     const warnings = await composer.session.checkSend();
+    outgoingHeaders.set(tab.id, await composer.adapter.repairHeader());
     if (warnings.length === 0) return { cancel: false };
     show(composer, composer.session.peek()).catch(console.error);
     return { cancel: !(await confirmSending(composer, warnings)) };
   } catch (error) {
-    // Only the question can fail, and an exception would leave the window locked.
+    // An exception would leave the window locked.
     console.error(error);
     return { cancel: true };
   } finally {
@@ -122,6 +141,22 @@ messenger.compose.onBeforeSend.addListener(async (tab) => {
     composer.envelope = null;
     composer.refreshedAt = Date.now();
   }
+});
+
+/** Tells the user if another extension removed the header even later. Older versions of Thunderbird give no details. */
+messenger.compose.onAfterSend.addListener((tab, { details }) => {
+  const header = outgoingHeaders.get(tab.id) ?? null;
+  outgoingHeaders.delete(tab.id);
+  if (!details || SealgateCompose.hasHeader(details, header)) return;
+  const url = `header-lost.html?${new URLSearchParams({ subject: details.subject })}`;
+  messenger.windows.create({ ...DIALOG, url });
+});
+
+/** A draft that was saved before its header was restored must be saved again, so its window must not close silently. */
+messenger.compose.onAfterSave.addListener(async (tab, { details }) => {
+  const header = await composers.get(tab.id)?.adapter.repairHeader();
+  if (!details || !header || SealgateCompose.hasHeader(details, header)) return;
+  await messenger.compose.setComposeDetails(tab.id, { isModified: true });
 });
 
 /** Calls from the popup and from the question before sending. */
@@ -145,7 +180,9 @@ messenger.tabs.onCreated.addListener((tab) => {
 });
 
 messenger.tabs.onRemoved.addListener((tabId) => {
-  composers.get(tabId)?.question?.answer(false);
+  const composer = composers.get(tabId);
+  composer?.question?.answer(false);
+  if (composer?.lastListener) messenger.compose.onBeforeSend.removeListener(composer.lastListener);
   composers.delete(tabId);
 });
 

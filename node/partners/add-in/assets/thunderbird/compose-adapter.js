@@ -12,58 +12,66 @@ globalThis.SealgateCompose = (() => {
       value === null ? messenger.storage.local.remove(key) : messenger.storage.local.set({ [key]: value }),
   };
 
-  /** Thunderbird replaces all custom headers at once, and marks the draft as changed, which only the button should. */
-  function setHeader(tabId, details, value, isUserChange) {
+  /** Thunderbird replaces all custom headers at once, and marks the draft as changed, which a preview should not. */
+  function setHeader(tabId, details, value, marksAsChanged) {
     const customHeaders = details.customHeaders.filter((header) => !isOurs(header));
     if (value !== null) customHeaders.push({ name: SealgateAddIn.HEADER, value });
     const changes = { customHeaders };
-    if (!isUserChange && !details.isModified) changes.isModified = false;
+    if (!marksAsChanged && !details.isModified) changes.isModified = false;
     return messenger.compose.setComposeDetails(tabId, changes);
   }
 
-  /** The header fields of the draft, template or other message from which the window was opened. */
-  async function readSavedHeaders({ type, relatedMessageId }) {
-    if (!relatedMessageId || !['draft', 'new'].includes(type)) return {};
-    return (await messenger.messages.getFull(relatedMessageId, { decrypt: false })).headers;
-  }
-
-  /**
-   * Thunderbird saves the header, but drops it when it opens the saved message. A draft gets it back. A template or a
-   * message that is edited as new keeps only the button. Replies and forwards are left to the gateway.
-   */
-  async function restoreHeader(tabId, savedHeaders) {
-    const saved = savedHeaders[HEADER_NAME]?.[0]?.trim();
-    if (!saved) return;
-    const details = await messenger.compose.getComposeDetails(tabId);
-    if (details.type !== 'draft' && !SealgateAddIn.isButton(saved)) return;
-    if (headerValue(details) === null) await setHeader(tabId, details, saved, false);
+  /** Whether a message with these details keeps what `header` promises. */
+  function hasHeader(details, header) {
+    const actual = headerValue(details);
+    return header === null || actual === header || SealgateAddIn.isButton(actual);
   }
 
   /**
    * @param {number} tabId
-   * @returns {Adapter & { restored: Promise<void>, forgetLists: () => void }}
+   * @returns {Adapter & { restored: Promise<void>, repairHeader: () => Promise<string | null>, forgetLists: () => void }}
    */
   function createAdapter(tabId) {
-    let hasReferences = false;
-    const restored = messenger.compose
-      .getComposeDetails(tabId)
-      .then(readSavedHeaders)
-      .then((savedHeaders) => {
-        hasReferences = 'references' in savedHeaders;
-        return restoreHeader(tabId, savedHeaders);
-      })
-      .catch(console.error);
     const state = new Map();
+    let hasReferences = false;
+    /** The header that the message must carry. Another extension removes it whenever it sets its own headers. */
+    let requiredHeader = null;
     let pendingDetails = null;
     let recipients = null;
+    const restored = restoreHeader().catch(console.error);
+    let lastStep = restored;
+
+    async function restoreHeader() {
+      const saved = await SealgateSavedMessage.read(await messenger.compose.getComposeDetails(tabId));
+      hasReferences = saved.hasReferences;
+      requiredHeader = saved.header;
+      if (saved.header === null) return;
+      const details = await messenger.compose.getComposeDetails(tabId);
+      if (!hasHeader(details, saved.header)) await setHeader(tabId, details, saved.header, false);
+    }
+
+    /** Runs steps one at a time, so that a read never takes our own change for another extension's. */
+    function withDetails(step) {
+      const result = lastStep.then(() => messenger.compose.getComposeDetails(tabId)).then(step);
+      lastStep = result.catch(() => {});
+      return result;
+    }
+
+    /** The draft counts as changed afterwards, because it may have been saved without the header. */
+    async function repairHeader(details) {
+      if (hasHeader(details, requiredHeader)) {
+        requiredHeader = headerValue(details);
+        return details;
+      }
+      await setHeader(tabId, details, requiredHeader, true);
+      return messenger.compose.getComposeDetails(tabId);
+    }
 
     /** Reading the details serialises the body, so simultaneous calls share one result. */
     function readDetails() {
-      pendingDetails ??= restored
-        .then(() => messenger.compose.getComposeDetails(tabId))
-        .finally(() => {
-          pendingDetails = null;
-        });
+      pendingDetails ??= withDetails(repairHeader).finally(() => {
+        pendingDetails = null;
+      });
       return pendingDetails;
     }
 
@@ -85,12 +93,12 @@ globalThis.SealgateCompose = (() => {
       };
     }
 
-    async function writeHeader(value) {
-      const details = await readDetails();
-      const isUserChange = SealgateAddIn.isButton(value) !== SealgateAddIn.isButton(headerValue(details));
-      await setHeader(tabId, details, value, isUserChange);
-      // A read that began before the change must not be taken for one after it.
-      await pendingDetails;
+    function writeHeader(value) {
+      return withDetails(async (details) => {
+        const isUserChange = SealgateAddIn.isButton(value) !== SealgateAddIn.isButton(headerValue(details));
+        await setHeader(tabId, details, value, isUserChange);
+        requiredHeader = value;
+      });
     }
 
     return {
@@ -100,11 +108,12 @@ globalThis.SealgateCompose = (() => {
       profile,
       draftState: { get: async (key) => state.get(key), set: async (key, value) => state.set(key, value) },
       restored,
+      repairHeader: () => withDetails(repairHeader).then(() => requiredHeader),
       forgetLists() {
         recipients = null;
       },
     };
   }
 
-  return { createAdapter };
+  return { createAdapter, hasHeader };
 })();

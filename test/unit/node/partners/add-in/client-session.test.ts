@@ -286,6 +286,38 @@ describe('the check before sending', () => {
     assert.deepEqual(await session.checkSend(), []);
   });
 
+  for (const to of [[SAM, TOM], [TOM]]) {
+    it(`asks if a full lock was shown last, and the message now goes to ${to.join(' and ')}`, async (t) => {
+      const { draft, session, newSession } = setUp(t);
+      draft.to = [SAM];
+      await newSession().refresh();
+      t.mock.timers.tick(60_000);
+      draft.to = to;
+      await session.peek();
+      assert.deepEqual(await session.checkSend(), [{ kind: 'no-lock', addresses: [TOM] }]);
+    });
+  }
+
+  it('asks about a new recipient without a lock until the user has had time to see that', async (t) => {
+    const { draft, session } = setUp(t);
+    draft.to = [SAM];
+    await session.refresh();
+    draft.to = [SAM, TOM];
+    await session.refresh();
+    assert.deepEqual(await session.checkSend(), [{ kind: 'no-lock', addresses: [TOM] }]);
+    t.mock.timers.tick(1500);
+    assert.deepEqual(await session.checkSend(), []);
+  });
+
+  it('does not ask about a new recipient who is internal or has a lock', async (t) => {
+    const { gateway, draft, session } = setUp(t);
+    draft.to = [SAM];
+    await session.refresh();
+    Object.assign(gateway.results, { [TOM]: 'smime', [ALICE]: 'internal' });
+    draft.cc = [TOM, ALICE];
+    assert.deepEqual(await session.checkSend(), []);
+  });
+
   it('asks about a lock of a reopened draft', async (t) => {
     const { gateway, client, session } = setUp(t);
     client.header = `previewed; except=${TOM}`;

@@ -103,16 +103,29 @@ async function completesInTime(t: TestContext, start: () => Promise<Completion>)
 }
 
 describe('the Encrypt button in Outlook', () => {
-  it('sets and removes the header without a sign-in, and says so', async () => {
+  it('turns on, off and on again without a sign-in, and says so', async () => {
     const { click, send, header, bar } = compose(PLAIN);
     await click();
     assert.equal(header(), 'yes');
     assert.match(bar(), IS_ON);
     assert.deepEqual(await send(), ALLOW);
     await click();
-    assert.equal(header(), undefined);
+    assert.equal(header(), 'no');
     assert.match(bar(), /^Encryption is not forced/);
     assert.deepEqual(await send(), ALLOW);
+    await click();
+    assert.equal(header(), 'yes');
+  });
+
+  it('offers no lock for a forwarded invitation', async () => {
+    const { draft, click, change, send, header, bar } = composeSignedIn(KEYED);
+    Object.assign(draft, { composeType: 'forward', itemClass: 'IPM.Schedule.Meeting.Request' });
+    await change();
+    assert.deepEqual([bar(), await send()], ['', ALLOW]);
+    await click();
+    assert.match(bar(), /^Outlook cannot mark an invitation/);
+    assert.equal(header(), undefined);
+    assert.match((await send())?.errorMessage ?? '', /^You clicked Encrypt, but/);
   });
 
   it('works with Mailbox 1.8, and explains itself below that', async () => {
@@ -125,7 +138,7 @@ describe('the Encrypt button in Outlook', () => {
     await click();
     assert.equal(header(), 'yes');
     await click();
-    assert.equal(header(), undefined);
+    assert.equal(header(), 'no');
   });
 
   it('promises nothing if the header cannot be set, and asks before sending', async () => {
@@ -143,7 +156,6 @@ describe('the Encrypt button in Outlook', () => {
       'from.getAsync',
       'internetHeaders.getAsync',
       'internetHeaders.setAsync',
-      'internetHeaders.removeAsync',
       'sessionData.getAllAsync',
       'sessionData.setAsync',
       'loadCustomPropertiesAsync',
@@ -303,6 +315,25 @@ describe('sending from Outlook', () => {
     const errorMessage = `The message will bounce for: ${BOUNCING}`;
     assert.deepEqual(await send(), { allowEvent: false, errorMessage });
   });
+
+  it('asks about a recipient without a lock whose preview appears only as the message is sent', async () => {
+    const { draft, change, send } = composeSignedIn(KEYED);
+    await change();
+    draft.to.push({ emailAddress: PLAIN });
+    const [, completion] = await Promise.all([change(), send()]);
+    assert.equal(completion?.errorMessage, `Encryption is not guaranteed for: ${PLAIN}`);
+  });
+
+  for (const fault of ['failing', 'hanging'] as const) {
+    it(`asks if Encrypt was clicked and reading the header is ${fault}`, async (t) => {
+      const { outlook, draft, click, send } = compose(PLAIN);
+      await click();
+      outlook[fault] = ['internetHeaders.getAsync'];
+      assert.match((await completesInTime(t, send))?.errorMessage ?? '', /Encryption is not guaranteed/);
+      draft.sessionData = {};
+      assert.match((await completesInTime(t, send))?.errorMessage ?? '', /Encryption is not guaranteed/);
+    });
+  }
 
   it('asks if a lock that was shown has lost its header', async () => {
     const { outlook, draft, change, send } = composeSignedIn(KEYED);

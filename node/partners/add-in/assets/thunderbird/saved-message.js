@@ -1,0 +1,75 @@
+/** Thunderbird saves the header with a message, but drops it when it opens that message for editing. This finds it again. */
+globalThis.SealgateSavedMessage = (() => {
+  const HEADER_NAME = SealgateAddIn.HEADER.toLowerCase();
+  const TIMEOUT_MS = 15_000;
+  /** If the saved message cannot be read, the button may have been on. */
+  const UNREADABLE = { header: 'yes', hasReferences: false };
+  /** What OpenPGP leaves of an encrypted subject. */
+  const HIDDEN_SUBJECT = '...';
+
+  /** Thunderbird lists a message without its "Re:", and folding can change white space. */
+  const subjectKey = (subject) => subject.replace(/\s/g, '').replace(/^(?:re(?:\[\d+\])?:)+/i, '');
+  const addressesKey = (entries) =>
+    entries
+      .map((entry) => SealgateRecipients.parseMailbox(entry).address.toLowerCase())
+      .sort()
+      .join();
+
+  async function listDrafts() {
+    const drafts = [];
+    for (const folder of await messenger.folders.query({ specialUse: ['drafts'] })) {
+      let page = await messenger.messages.query({ folderId: folder.id, includeSubFolders: true });
+      drafts.push(...page.messages);
+      while (page.id) {
+        page = await messenger.messages.continueList(page.id);
+        drafts.push(...page.messages);
+      }
+    }
+    return drafts;
+  }
+
+  /**
+   * The IDs of the messages from which the window may have been opened. Thunderbird does not say which draft that is:
+   * `relatedMessageId` is then the message that the draft answers or was made from, or an earlier version of it.
+   */
+  async function findCandidates({ type, relatedMessageId, subject, to, cc }) {
+    const related = relatedMessageId ? [relatedMessageId] : [];
+    if (type === 'new') return related;
+    const drafts = await listDrafts();
+    const subjects = [subjectKey(subject), HIDDEN_SUBJECT];
+    const addresses = addressesKey([...to, ...cc]);
+    const matches = drafts.filter(
+      (draft) =>
+        subjects.includes(subjectKey(draft.subject)) &&
+        addressesKey([...draft.recipients, ...draft.ccList]) === addresses,
+    );
+    if (matches.length > 0) return matches.map(({ id }) => id);
+    return [...related, ...drafts.map(({ id }) => id)];
+  }
+
+  /** Keeps the promises of every candidate. A template, or a message that is edited as new, keeps only the button. */
+  async function readCandidates(details) {
+    const saved = { header: null, hasReferences: false };
+    const recipients = await SealgateRecipients.resolve(details);
+    for (const id of await findCandidates(details)) {
+      const { headers } = await messenger.messages.getFull(id, { decrypt: false });
+      saved.hasReferences ||= 'references' in headers;
+      const header = SealgateAddIn.normalizeHeader(headers[HEADER_NAME]?.[0]);
+      if (header === null || (details.type !== 'draft' && !SealgateAddIn.isButton(header))) continue;
+      saved.header = SealgateAddIn.mergeHeaders(saved.header, header, recipients);
+    }
+    return saved;
+  }
+
+  /**
+   * @param {object} details Those of a compose window that has just opened.
+   * @returns {Promise<{ header: string | null, hasReferences: boolean }>} Never rejects.
+   */
+  async function read(details) {
+    const isSaved = details.type === 'draft' || (details.type === 'new' && details.relatedMessageId);
+    if (!isSaved) return { header: null, hasReferences: false };
+    return SealgateAddIn.settleWithin(readCandidates(details), TIMEOUT_MS, UNREADABLE);
+  }
+
+  return { read };
+})();
