@@ -30,7 +30,7 @@ import { type Reason, reason } from '#domain/policy/reasons.ts';
 import { type Author, wasForwarded } from './author.ts';
 import { findMismatchedFrom, getHeaderAddresses, isBounce } from './author-claim.ts';
 import { parseEncryptionDemand } from './encrypt-header.ts';
-import { proofLoopFacts } from './proof-loops.ts';
+import { isAutomaticResponse } from './proof-loops.ts';
 import { extractMessageProperties, type MessageProperties, sensitivityLabels } from './properties.ts';
 import type { ClassifiedMail, ParsedMail } from './stages.ts';
 import { detectProtection, isWhollyClearSigned } from './structure/protection-kind.ts';
@@ -175,7 +175,7 @@ function buildMailFacts(
     ...(mismatchedFrom !== null && { mismatchedFrom }),
     ...(participants.fromSigners && { fromSigners: participants.fromSigners }),
     isBounce: envelope.sender === null && isBounce(mail.entity),
-    ...(!isFromOutside && proofLoopFacts(mail.entity.header)),
+    ...(!isFromOutside && isAutomaticResponse(mail.entity.header) && { isAutomaticResponse: true }),
     ...(participants.publicSigners && { publicSigners: participants.publicSigners }),
     senderIsOurs: participants.sender?.isInternal ?? participants.author.address !== null,
     senderEnrolled: participants.sender?.enrolled ?? false,

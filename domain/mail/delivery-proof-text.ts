@@ -5,7 +5,7 @@ import de from '#locales/de/proof-document.json' with { type: 'json' };
 import en from '#locales/en/proof-document.json' with { type: 'json' };
 import fr from '#locales/fr/proof-document.json' with { type: 'json' };
 import nl from '#locales/nl/proof-document.json' with { type: 'json' };
-import type { ContentDigest, DeliveryStatement } from './delivery-proof.ts';
+import type { ContentDigest, DeliveryStatement, ServerAcceptance } from './delivery-proof.ts';
 
 export type ProofTexts = typeof en & { readonly format: Format<typeof en> };
 
@@ -65,7 +65,11 @@ export const isOpening = ({ delivery }: DeliveryStatement): boolean =>
 export function summariseDelivery({ delivery }: DeliveryStatement, { format }: ProofTexts): string {
   if (delivery.kind === 'server')
     return format(`summary.${delivery.role}`, { time: formatProofTime(delivery.acceptedAt) });
-  const { storedAt, firstOpenedAt } = delivery;
+  const { storedAt, firstOpenedAt, notification } = delivery;
+  if (notification && firstOpenedAt === null)
+    return format(`summary.notified.${notification.role}`, {
+      time: formatProofTime(notification.acceptedAt),
+    });
   const time = formatProofTime(firstOpenedAt ?? storedAt!); // The schema requires one of them.
   return format(firstOpenedAt === null ? 'summary.stored' : 'summary.opened', { time });
 }
@@ -88,7 +92,8 @@ const textRow = (label: string, text: string | null, { empty }: ProofTexts): Pro
 
 /** The message, its protection and its delivery. */
 export function describeStatement(statement: DeliveryStatement, texts: ProofTexts): ProofSection[] {
-  const { message, recipient, protection } = statement;
+  const { message, recipient, protection, delivery } = statement;
+  const notification = delivery.kind === 'webmail' ? delivery.notification : undefined;
   const { heading, label } = texts;
   const messageRows = [
     textRow(label.recipient, recipient, texts),
@@ -112,22 +117,32 @@ export function describeStatement(statement: DeliveryStatement, texts: ProofText
     { heading: heading.message, rows: messageRows },
     { heading: heading.protection, rows: protectionRows },
     { heading: heading.delivery, rows: describeDelivery(statement, texts) },
+    ...(notification
+      ? [{ heading: heading.notification, rows: describeAcceptance(notification, texts) }]
+      : []),
   ];
 }
 
 function describeDelivery({ delivery }: DeliveryStatement, texts: ProofTexts): ProofRow[] {
   const { label } = texts;
   if (delivery.kind === 'webmail') {
-    const { storedAt, firstOpenedAt } = delivery;
+    const { storedAt, firstOpenedAt, signInMethods } = delivery;
+    const signIn = signInMethods?.map((method) => texts.signIn[method]).join(', ');
     return [
       ...(storedAt === null ? [] : [{ label: label.stored, value: formatProofTime(storedAt) }]),
       {
         label: label.opened,
         value: firstOpenedAt === null ? texts.notOpened : formatProofTime(firstOpenedAt),
       },
+      ...(signIn === undefined ? [] : [{ label: label.signIn, value: signIn }]),
     ];
   }
-  const { name, address, role, acceptedAt, reply, tls } = delivery;
+  return describeAcceptance(delivery, texts);
+}
+
+function describeAcceptance(acceptance: ServerAcceptance, texts: ProofTexts): ProofRow[] {
+  const { label } = texts;
+  const { name, address, role, acceptedAt, reply, tls } = acceptance;
   return [
     textRow(label.server, name, texts),
     ...(address === null ? [] : [textRow(label.address, address, texts)]),
@@ -168,6 +183,7 @@ export function listContents(
 /** What the statement does not prove. */
 export const listLimits = ({ message, delivery }: DeliveryStatement, { limit }: ProofTexts): string[] => [
   limit[delivery.kind],
+  ...(delivery.kind === 'webmail' && delivery.firstOpenedAt !== null ? [limit.opening] : []),
   ...([...message.texts, ...message.attachments].some((part) => part.isAlternative)
     ? [limit.alternatives]
     : []),

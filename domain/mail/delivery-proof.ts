@@ -5,6 +5,7 @@
  * (docs/reference/proof-of-delivery.md). Null means that the gateway did not observe the fact.
  */
 import { z } from 'zod';
+import { SIGN_IN_METHODS } from '#domain/policy/sign-in-methods.ts';
 
 export const DELIVERY_PROOF_FORMAT = 'sealgate-proof-of-delivery';
 
@@ -57,8 +58,7 @@ const protectionSchema = z.strictObject({
   hasLinkedFiles: z.boolean(),
 });
 
-const serverDeliverySchema = z.strictObject({
-  kind: z.literal('server'),
+const acceptanceSchema = z.strictObject({
   name: z.string(),
   /** The IP address; null if a proxy resolved the name. */
   address: z.string().nullable(),
@@ -78,15 +78,24 @@ const serverDeliverySchema = z.strictObject({
     .nullable(),
 });
 
+const serverDeliverySchema = z.strictObject({ kind: z.literal('server'), ...acceptanceSchema.shape });
+
 const webmailDeliverySchema = z
   .strictObject({
     kind: z.literal('webmail'),
-    /** Null in the statement about the opening, which may come from another gateway. */
+    /** Null if another gateway may have stored it: in the statement about the opening, and after a takeover. */
     storedAt: instant.nullable(),
     /** Null if no opening had been reported when the statement was issued. */
     firstOpenedAt: instant.nullable(),
+    /** How the email that announces the message was accepted. Absent in the statement about the opening. */
+    notification: acceptanceSchema.optional(),
+    /** How the session that opened it had signed in, if the webmail server reported that. */
+    signInMethods: z.array(z.enum(SIGN_IN_METHODS)).min(1).optional(),
   })
-  .refine(({ storedAt, firstOpenedAt }) => storedAt !== null || firstOpenedAt !== null);
+  .refine(
+    ({ storedAt, firstOpenedAt, notification }) =>
+      storedAt !== null || firstOpenedAt !== null || notification !== undefined,
+  );
 
 /** Strict, so that a verifier never passes over a signed fact that it does not know. */
 export const deliveryStatementSchema = z.strictObject({
@@ -104,4 +113,5 @@ export const deliveryStatementSchema = z.strictObject({
 });
 
 export type DeliveryStatement = z.infer<typeof deliveryStatementSchema>;
+export type ServerAcceptance = z.infer<typeof acceptanceSchema>;
 export type ContentDigest = z.infer<typeof digestSchema>;

@@ -26,6 +26,10 @@ export function proofNotice(
       const params = { recipient, server: delivery.name, time: formatTime(delivery.acceptedAt) };
       return t(`proof.events.${delivery.role}`, params);
     }
+    if (delivery.notification) {
+      const { role, name, acceptedAt } = delivery.notification;
+      return t(`proof.events.notified.${role}`, { recipient, server: name, time: formatTime(acceptedAt) });
+    }
     const time = formatTime(delivery.firstOpenedAt ?? delivery.storedAt ?? '');
     return t(`proof.events.${delivery.firstOpenedAt === null ? 'stored' : 'opened'}`, { recipient, time });
   };
@@ -33,7 +37,9 @@ export function proofNotice(
   const subject = message.subject ?? '';
   const title = t(statements.every(isOpening) ? 'proof.openingTitle' : 'proof.title');
   const quotedSubject = subject === '' ? '' : t('quotedSubject', { subject });
-  const hasRelay = statements.some(({ delivery }) => delivery.kind === 'server' && delivery.role === 'relay');
+  const hasRelay = statements.some(
+    ({ delivery }) => (delivery.kind === 'server' ? delivery : delivery.notification)?.role === 'relay',
+  );
   const paragraphs = [
     ...(hasRelay ? [t('proof.relayLimit')] : []),
     ...(isDemo ? [t('proof.demo')] : []),

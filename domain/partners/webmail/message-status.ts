@@ -83,6 +83,8 @@ interface AccessRequest extends RequestDetails {
 export interface MessageStatus extends Readonly<Record<AccessChange['action'], AccessRequest | null>> {
   /** The gateway that sends each notification. */
   readonly notifiedBy: Readonly<Partial<Record<SenderNotification, string>>>;
+  /** The time recorded with the first report of an opening. */
+  readonly openedAt?: Instant;
 }
 
 export const messageStatusDecider: Decider<MessageStatusCommand, MessageStatusEvent, MessageStatus> = {
@@ -138,7 +140,11 @@ export const messageStatusDecider: Decider<MessageStatusCommand, MessageStatusEv
       case 'WebmailAccessChangeConfirmed':
         return withResponse(status, event.action, event);
       case 'WebmailSenderTold':
-        return { ...status, notifiedBy: { ...status.notifiedBy, [event.what]: event.node } };
+        return {
+          ...status,
+          notifiedBy: { ...status.notifiedBy, [event.what]: event.node },
+          ...(event.what === 'read' && { openedAt: event.at }),
+        };
     }
   },
 };

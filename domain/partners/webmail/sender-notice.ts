@@ -28,6 +28,8 @@ export type RecipientOutcome = Outcome & {
   readonly codes?: readonly ('sms' | 'email')[];
   /** The rule would have preferred the recipient's key, but it is not trusted yet. */
   readonly hasUntrustedKey?: boolean;
+  /** The sender asked for a proof of delivery, and none will come although the message is delivered. */
+  readonly lacksProof?: boolean;
 };
 
 /** How the message was sent to one recipient, or why it was not. */
@@ -207,7 +209,14 @@ function recipientText(
   );
   const byCode = codes.map((method) => t(`sender.alsoByCode.${method}`));
   const keyHint = outcome.hasUntrustedKey ? [t('sender.untrustedKey')] : [];
-  const lines = [outcomeText(language, outcome, timeZone), ...passwordLines, ...byCode, ...keyHint];
+  const proofHint = outcome.lacksProof ? [t('sender.noProof')] : [];
+  const lines = [
+    outcomeText(language, outcome, timeZone),
+    ...passwordLines,
+    ...byCode,
+    ...keyHint,
+    ...proofHint,
+  ];
   return [address, ...lines].join('\n    ');
 }
 

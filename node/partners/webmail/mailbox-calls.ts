@@ -87,9 +87,11 @@ export function createMailboxCalls(
         const { about } = current;
         // Only the metadata identifies the owner of a PDF mailbox, and older copies have none.
         const shouldNotify = flag !== 'gone' && (!isPdfMailbox || about !== undefined);
+        const signIn = flag === 'read' && { signIn: [...session.methods] };
         try {
           // Write the note before updating the row. After a crash it is sent twice, which the gateways tolerate.
-          if (shouldNotify) writeNote({ note: flag, mailbox, item: name, atMs, ...(about && { about }) });
+          if (shouldNotify)
+            writeNote({ note: flag, mailbox, item: name, atMs, ...(about && { about }), ...signIn });
         } catch (error) {
           noteError = error; // Fail only this call; throwing here would break the store.
           return current;

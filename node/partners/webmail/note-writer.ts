@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import type { Note, NoteHeader } from './protocol/notes.ts';
+import { type Note, toNoteHeader } from './protocol/notes.ts';
 import type { SharedSettings } from './protocol/shared-settings.ts';
 import type { ItemRow } from './store/mailbox-rows.ts';
 import type { Outbox } from './store/outbox.ts';
@@ -30,7 +30,7 @@ export function createNoteWriter(
   return (note) => {
     const key = getSharedSettings()?.spoolKey;
     if (key === undefined) return; // Without a gateway there are no mailboxes.
-    const header: NoteHeader = { v: 1, told: note }; // `told` is the note's field in the file format (legacy name).
+    const header = toNoteHeader(note);
     const sealed = Buffer.concat(new Sealer(Buffer.from(key, 'base64url')).sealAll(header, []));
     const tempFile = join(folder, randomBytes(16).toString('hex'));
     writeFileSync(tempFile, sealed, { mode: FILE_MODE, flush: true });

@@ -39,8 +39,8 @@ export interface PdfKeysPort {
   webmailCodeKeys(request: { stream: string; createdVersion: number }): Promise<CodeKeys>;
   /** The key from which webmail servers derive account names. */
   webmailNameKey(request: Record<never, never>): Promise<Uint8Array>;
-  /** The cluster secret from which one-time codes or message links are derived. Webmail servers never get it. */
-  signInSecret(request: { purpose: 'codes' | 'links' | 'add-in' }): Promise<Uint8Array>;
+  /** The cluster secret for one purpose, such as one-time codes. It outlasts a rotation, and webmail servers never get it. */
+  signInSecret(request: { purpose: 'codes' | 'links' | 'add-in' | 'proofs' }): Promise<Uint8Array>;
 }
 
 export const PDF_KEYS_METHODS: Methods<PdfKeysPort> = {

@@ -23,6 +23,8 @@ export interface ProofRequest {
   /** All recipients of the copy, including those without a proof, whom the reply may name. */
   readonly recipients: readonly string[];
   readonly deliveries: readonly ObservedDelivery[];
+  /** The message's id, if the request's own id does not begin with it. */
+  readonly spoolId?: string | undefined;
 }
 
 export interface ObservedDelivery {

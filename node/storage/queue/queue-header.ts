@@ -63,7 +63,7 @@ export interface QueueHeader {
   /** Set if the message is for a mailbox on a webmail server. */
   readonly webmail?: QueuedForWebmail;
   /** Set if the sender gets proofs of delivery. */
-  readonly proof?: QueuedProof | undefined;
+  readonly proof?: QueuedProof;
   /** Messages to queue once this one is accepted. They are queued only once, whichever copy is accepted. */
   readonly then?: readonly FollowUpMessage[];
 }
@@ -79,12 +79,14 @@ export interface QueuedForWebmail {
 }
 
 interface QueuedProof {
-  /** Begins the ids of its requests (proof-requests.ts). The copies for all webmail servers share it. */
+  /** Begins the ids of its requests (proof-requests.ts). */
   readonly id: string;
   /** Sealed to `protect`. */
   readonly evidence: string;
   /** The addresses whose delivery is to be proved. */
   readonly recipients: readonly string[];
+  /** Set on the notification about a webmail message. `send` adds the time when it has stored that message. */
+  readonly mailbox?: { readonly storedAtMs?: number };
 }
 
 export interface FollowUpMessage {

@@ -73,13 +73,12 @@ before(async () => {
       domain: 'fallback@relayed.example',
       host: '127.0.0.1',
       port: relay.port,
-      tls: 'verified',
       tlsMethod: true,
     },
     { domain: 'relayed.example', host: '127.0.0.1', port: relay.port, tls: 'none' },
   ];
   stage = await webmailStage({
-    send: { resolver: resolver.server, routes },
+    send: { resolver: resolver.server, routes, tlsFallbackIgnoresPolicy: true },
     fetch: { allowPrivate: ['127.0.0.1'] },
   });
   gateway = stage.gateway;
@@ -107,6 +106,9 @@ const soon = (condition: () => boolean | Promise<boolean>): Promise<void> =>
 
 const sha256sum = (input: string | Buffer): string =>
   execFileSync('sha256sum', { input, encoding: 'utf8' }).slice(0, 64);
+
+const readPages = (pdf: Buffer): string =>
+  execFileSync('pdftotext', ['-layout', '-', '-'], { input: pdf, encoding: 'utf8' }).replace(/\s+/g, ' ');
 
 let messageCount = 0;
 
@@ -164,7 +166,7 @@ describe('a proof of delivery', () => {
       isDemo: false,
     });
     assert.match(JSON.stringify(bob!.statement), /"reply":"250 2\.0\.0 Ok: queued as \w+"/);
-    const pages = execFileSync('pdftotext', ['-', '-'], { input: bob!.pdf, encoding: 'utf8' });
+    const pages = readPages(bob!.pdf);
     assert.match(pages, /merger\.bin/);
     assert.doesNotMatch(pages + JSON.stringify(bob!.statement), /secret@/);
 
@@ -208,8 +210,9 @@ describe('a proof of delivery', () => {
     const { id } = await send('{proof} {secure} Diagnosis', [mia]);
     const [stored] = await awaitProofs(id);
     assert.partialDeepStrictEqual(stored!.statement, {
+      message: { handedOver: null },
       protection: { method: 'webmail' },
-      delivery: { kind: 'webmail', firstOpenedAt: null },
+      delivery: { kind: 'webmail', firstOpenedAt: null, notification: { role: 'relay' } },
     });
     const visitor = stage.visitor();
     await visitor.signIn(mia, await stage.passwordFor(id));
@@ -218,9 +221,37 @@ describe('a proof of delivery', () => {
     const beforeOpening = new Date().toISOString();
     const path = await messagePath(visitor, extractMessageLink(await gateway.arrival(mia)));
     assert.match(await (await visitor.get(path)).text(), /Diagnosis/);
-    const [{ statement: opened }] = (await awaitProofs(id, 2)) as [ReceivedProof];
+    const [{ statement: opened, pdf }] = (await awaitProofs(id, 2)) as [ReceivedProof];
     assert.deepEqual([opened.recipient, opened.message], [mia, stored!.statement.message]);
     assert.ok(opened.delivery.kind === 'webmail' && opened.delivery.firstOpenedAt! >= beforeOpening);
+    assert.deepEqual(opened.delivery.signInMethods, ['password']);
+    assert.match(readPages(pdf), /Signed in with Password.*may have known the password/);
+  });
+
+  it('waits for a webmail message’s own notification, and never comes if that bounces', async () => {
+    await stage.setWebmailPolicy({ announceEveryMinutes: 60 });
+    const noah = `noah@${PARTNER}`;
+    await send('{secure} Starts the interval', [noah]);
+    await soon(() => server.delivered().some((mail) => mail.includes(noah)));
+    const [announced] = await awaitProofs((await send('{proof} {secure} Within it', [noah])).id);
+    assert.partialDeepStrictEqual(announced!.statement.delivery, {
+      notification: { name: 'mx.signed.example', role: 'mx', tls: { verification: 'dane' } },
+    });
+    assert.match(readPages(announced!.pdf), /Notification to the recipient Server mx\.signed\.example/);
+
+    relay.script = { on: (line) => (line.startsWith('RCPT') ? '451 4.2.0 not now' : undefined) };
+    const to = ['lea@relayed.example', 'typo@relayed.example'];
+    const { id, spoolId } = await send('{proof} {secure} Results', to);
+    await awaitTrace(spoolId, /not now.*not now/s);
+    const retriedAt = new Date().toISOString();
+    relay.script = { on: (line) => (line.includes('typo@') ? '550 5.1.1 unknown' : undefined) };
+    await expectSuccess(run('queue', 'retry', '--domain', 'relayed.example', '--reason', 'test'));
+    const [{ statement }, ...others] = (await awaitProofs(id)) as [ReceivedProof, ...ReceivedProof[]];
+    assert.deepEqual([statement.recipient, others], [to[0], []]);
+    assert.ok(statement.delivery.kind === 'webmail');
+    assert.ok(statement.delivery.storedAt! < retriedAt);
+    assert.ok(statement.delivery.notification!.acceptedAt >= retriedAt);
+    relay.script = {};
   });
 
   it('says that the attachments were replaced with a link', async () => {
@@ -263,12 +294,21 @@ describe('a proof of delivery', () => {
     assert.equal(relay.mails.filter(({ raw }) => raw.includes(id)).length, 1);
   });
 
+  it('does not follow a mailbox’s automatic forward of a proof', async () => {
+    const { text } = gateway.delivered.find(({ text }) => isProofEmail(text))!;
+    const [proofId] = /<sealgate-proof\.[^>]+>/.exec(text)!;
+    const to = 'linked@relayed.example';
+    const mail = `From: ${ALICE}\r\nTo: ${to}\r\nReferences: ${proofId}\r\n\r\ntext\r\n`;
+    const reply = await submit(gateway.insidePort, { from: ALICE, to: [to], mail });
+    await awaitTrace(reply.slice(reply.lastIndexOf(' ') + 1), /no proof of delivery: the message forwards/);
+  });
+
   it('has been sent once for each event, and leaves no request behind', async () => {
     await soon(() => readdirSync(gateway.layout.queueReports).length === 0);
     const emails = gateway.delivered.filter(({ text }) => isProofEmail(text));
     assert.deepEqual(
       emails.map(({ recipients }) => recipients.join()),
-      Array(8).fill(ALICE),
+      Array(10).fill(ALICE),
     );
   });
 });

@@ -370,6 +370,7 @@ const STEPS: Readonly<Record<Trace['timeline'][number]['what'], string>> = {
   'mailbox-was-gone': 'not recalled: already deleted',
   'proof-issued': 'proof of delivery issued',
   'proof-deferred': 'proof of delivery deferred',
+  'proof-discarded': 'proof of delivery discarded',
 };
 
 /** `2026-12-20 09:00:01  +1.2 s  delivered: mx.partner.example 250 Ok  (bob@partner.example)` */

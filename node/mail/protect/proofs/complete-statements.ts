@@ -30,12 +30,20 @@ export function completeStatements(
       message: { ...message, handedOver },
       recipient: address,
       protection: { ...protection, keyFingerprints },
-      delivery:
-        delivery.kind === 'server'
-          ? { ...delivery, reply: withoutOtherRecipients(delivery.reply, allowed, request.recipients) }
-          : delivery,
+      delivery: mapReply(delivery, (reply) => withoutOtherRecipients(reply, allowed, request.recipients)),
       ...issuer,
     };
     return [{ statement, timeStamp }];
   });
+}
+
+function mapReply(
+  delivery: DeliveryStatement['delivery'],
+  change: (reply: string) => string,
+): DeliveryStatement['delivery'] {
+  if (delivery.kind === 'server') return { ...delivery, reply: change(delivery.reply) };
+  const { notification } = delivery;
+  return notification
+    ? { ...delivery, notification: { ...notification, reply: change(notification.reply) } }
+    : delivery;
 }

@@ -8,6 +8,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { ProofEvidence } from '#domain/mail/proof-evidence.ts';
+import { ERASED_ADDRESS } from '#domain/users/erasure/pseudonym.ts';
 import { listFileNames } from '#node/cluster/shadow/owner/local-messages.ts';
 import { issueProof, type ProofPorts } from '#node/pki/delivery-proofs/issue-proof.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -18,7 +19,7 @@ import {
   proofRequestPath,
   removeProofRequest,
 } from '#node/storage/queue/proof-requests.ts';
-import { extractSpoolId, toSpoolId } from '#node/storage/spool/spool-id.ts';
+import { extractSpoolId, parseSpoolIdTime, toSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import { getAddressLanguage, type ProtectContext } from '../context/context.ts';
 import { openEvidence } from '../pipeline/content/sealed-evidence.ts';
@@ -34,7 +35,7 @@ const TIME_STAMP_WAIT_MS = HOUR_MS;
 const PROOFS_PER_EMAIL = 20;
 
 interface Ports extends MailPorts, Pick<ProtectContext, 'layout' | 'log'>, Pick<ProofPorts, 'timeStamp'> {
-  readonly keys: Pick<KeysPort, 'sign' | 'mac' | 'openSealedKey'>;
+  readonly keys: Pick<KeysPort, 'sign' | 'openSealedKey'>;
   readonly journal: Pick<Journal, 'write'>;
   readonly onIssued: (requestId: string) => void;
 }
@@ -107,9 +108,10 @@ async function issueAll(
     try {
       await issueBatch(ports, batch);
     } catch (error) {
-      for (const proof of pending.slice(first)) {
-        if (!progress.deferred.has(proof.key)) trace(ports, proof, 'deferred', (error as Error).message);
-        progress.deferred.add(proof.key);
+      for (const { key, evidence, statement } of pending.slice(first)) {
+        if (!progress.deferred.has(key))
+          trace(ports, evidence.spoolId, statement.recipient, 'deferred', (error as Error).message);
+        progress.deferred.add(key);
       }
       throw error;
     }
@@ -121,49 +123,58 @@ async function issueAll(
   }
 }
 
-/** Leaves out a proof that names an address that has been erased since. */
+/** Traces the proofs that cannot be issued, and leaves them out. */
 async function readRequest(ports: Ports, id: string): Promise<RequestedProof[]> {
-  const { models, hostname, settings, nowMs, log } = ports;
-  const opened = await openRequest(ports, id);
-  if (!opened) {
+  const { layout, keys, models, hostname, settings, nowMs, log } = ports;
+  const box = Buffer.from(readFileSync(proofRequestPath(layout, id), 'utf8'), 'base64url');
+  const request = await keys
+    .openSealedKey({ box })
+    .then((opened) => JSON.parse(Buffer.from(opened).toString('utf8')) as ProofRequest)
+    .catch(nullIfDamaged);
+  const evidence = request && (await openEvidence(ports, request.evidence).catch(nullIfDamaged));
+  if (!request || !evidence) {
     log.error({ request: id }, 'discarded a damaged request for a proof of delivery');
+    for (const { recipient } of request?.deliveries ?? [{ recipient: '' }])
+      trace(ports, request?.spoolId ?? toSpoolId(id), recipient, 'discarded', 'the request is damaged');
     return [];
   }
-  const { request, evidence } = opened;
   const issuer = { gateway: hostname, issuedAt: new Date(nowMs()).toISOString(), isDemo: settings.tryOut };
-  const acceptedAtMs = Date.parse(evidence.message.acceptedAt);
   const requestedAtMs = getRequestTime(ports, id);
-  return completeStatements(evidence, request, issuer)
-    .filter(
-      ({ statement }) => !models.erasures.containsErasedAddress([statement, evidence.sendTo], acceptedAtMs),
-    )
-    .map((proof) => ({ ...proof, key: `${id} ${proof.statement.recipient}`, evidence, requestedAtMs }));
+  return completeStatements(evidence, request, issuer).flatMap((proof) => {
+    const { recipient } = proof.statement;
+    const obstacle = findObstacle(models, proof, evidence);
+    if (obstacle === null) return [{ ...proof, key: `${id} ${recipient}`, evidence, requestedAtMs }];
+    trace(ports, evidence.spoolId, recipient, 'discarded', obstacle);
+    return [];
+  });
 }
 
-/** Returns null if it is damaged or forged. */
-async function openRequest(
-  { layout, keys }: Ports,
-  id: string,
-): Promise<{ request: ProofRequest; evidence: ProofEvidence } | null> {
-  const box = Buffer.from(readFileSync(proofRequestPath(layout, id), 'utf8'), 'base64url');
-  try {
-    const request = JSON.parse(
-      Buffer.from(await keys.openSealedKey({ box })).toString('utf8'),
-    ) as ProofRequest;
-    const evidence = await openEvidence(keys, request.evidence);
-    return evidence && { request, evidence };
-  } catch (error) {
-    if (error instanceof SyntaxError || (error as { code?: string }).code === 'malformed') return null;
-    throw error;
-  }
+function nullIfDamaged(error: unknown): null {
+  if (error instanceof SyntaxError || (error as { code?: string }).code === 'malformed') return null;
+  throw error;
 }
+
+function findObstacle(
+  models: Ports['models'],
+  { statement }: PendingProof,
+  evidence: ProofEvidence,
+): string | null {
+  const acceptedAtMs = Date.parse(evidence.message.acceptedAt);
+  if (models.erasures.containsErasedAddress([statement, evidence.sendTo], acceptedAtMs))
+    return 'it would name an erased address';
+  return listAddressees(models, evidence).length === 0 ? "the sender's mail domain has been removed" : null;
+}
+
+const listAddressees = ({ users }: Ports['models'], { sendTo }: ProofEvidence): string[] =>
+  sendTo.filter((address) => users.findDomain(address) !== null);
 
 /** `batch` is not empty. */
 async function issueBatch(ports: Ports, batch: readonly RequestedProof[]): Promise<void> {
   const { models, nowMs } = ports;
-  const { spoolId, sendTo } = batch[0]!.evidence;
-  const addresses = sendTo.filter((address) => models.users.findDomain(address) !== null);
-  if (addresses.length === 0) return; // The mail domain has been removed.
+  const { evidence } = batch[0]!;
+  const { spoolId } = evidence;
+  const addresses = listAddressees(models, evidence);
+  if (addresses.length === 0) throw new Error("the sender's mail domain has just been removed");
   const language = getAddressLanguage(models, addresses[0]!);
   const proofs: SignedProof[] = [];
   for (const { statement, timeStamp, requestedAtMs } of batch) {
@@ -174,18 +185,28 @@ async function issueBatch(ports: Ports, batch: readonly RequestedProof[]): Promi
   }
   const id = batch.map(({ key }) => key).join('\n');
   for (const to of addresses) await mailProofs(ports, { id, spoolId, to, proofs });
-  for (const [index, proof] of batch.entries()) trace(ports, proof, 'issued', formatProblem(proofs[index]!));
+  for (const proof of proofs)
+    trace(ports, spoolId, proof.statement.recipient, 'issued', formatProblem(proof));
 }
 
 const formatProblem = ({ timeStampProblem }: Pick<SignedProof, 'timeStampProblem'>): string =>
   timeStampProblem === null ? '' : `no timestamp: ${timeStampProblem}`;
 
-/** The record has neither the subject nor a file name. */
+/** The record has neither the subject nor a file name. `recipient` is empty if it is unknown. */
 function trace(
-  { journal, nowMs }: Ports,
-  { evidence: { spoolId }, statement: { recipient } }: RequestedProof,
-  act: 'issued' | 'deferred',
+  { journal, models, nowMs }: Ports,
+  spoolId: string,
+  recipient: string,
+  act: 'issued' | 'deferred' | 'discarded',
   reason: string,
 ): void {
-  journal.write({ atMs: nowMs(), event: 'proof', act, spoolId, recipient, ...(reason && { reason }) });
+  const isErased = models.erasures.containsErasedAddress(recipient, parseSpoolIdTime(spoolId) ?? 0);
+  journal.write({
+    atMs: nowMs(),
+    event: 'proof',
+    act,
+    spoolId,
+    recipient: isErased ? ERASED_ADDRESS : recipient,
+    ...(reason && { reason }),
+  });
 }

@@ -1,15 +1,18 @@
 /** Sends proofs of delivery to the sender of their message. */
 
+import { hash } from 'node:crypto';
 import type { DeliveryStatement } from '#domain/mail/delivery-proof.ts';
-import { toProofMessageId } from '#domain/mail/proof-loops.ts';
 import { proofNotice } from '#domain/mail/proof-notice.ts';
 import type { ProofDocument } from '#node/pki/delivery-proofs/issue-proof.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { getAddressLanguage, type ProtectContext } from '../context/context.ts';
 import { buildNoticeMessage } from '../notices/send-notice.ts';
 import type { WriteSystemMail } from '../notices/system-mail.ts';
+import type { ProofSecretPort } from '../pipeline/content/proof-mac.ts';
+import { buildProofMessageId } from '../pipeline/content/proof-message-id.ts';
 
 export interface MailPorts extends Pick<ProtectContext, 'settings' | 'models' | 'hostname' | 'nowMs'> {
+  readonly pdfKeys: ProofSecretPort;
   readonly write: WriteSystemMail;
 }
 
@@ -45,8 +48,7 @@ export async function mailProofs(ports: MailPorts, { id, spoolId, to, proofs }: 
     inReplyTo: proofs[0]?.statement.message.messageId ?? undefined,
     files: proofs.map(({ fileName, pdf }) => ({ name: fileName, type: 'application/pdf', content: pdf })),
   });
-  await ports.write({
-    ...notice,
-    buildChunks: (messageId) => notice.buildChunks(toProofMessageId(messageId)),
-  });
+  const uniquePart = hash('sha256', notice.id).slice(0, 16);
+  const messageId = await buildProofMessageId(ports.pdfKeys, uniquePart, ports.hostname, ports.nowMs());
+  await ports.write({ ...notice, buildChunks: () => notice.buildChunks(messageId) });
 }

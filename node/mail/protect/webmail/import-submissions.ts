@@ -30,7 +30,7 @@ import {
   partnerSpoolId,
   spoolPartnerMail,
 } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
-import { type NoteHeader, notificationSchema } from '#node/partners/webmail/protocol/notes.ts';
+import { type NoteHeader, parseNoteHeader } from '#node/partners/webmail/protocol/notes.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
@@ -135,7 +135,7 @@ function requireAccount({ models }: SubmissionPorts, mailbox: string): WebmailAc
 async function importNotification(ports: SubmissionPorts, path: string): Promise<void> {
   const file = await openSealedFile<NoteHeader>(path, (box) => ports.keys.openSealedKey({ box }));
   file.close();
-  const note = notificationSchema.parse(file.header.told); // The field `told` contains the notification (legacy name).
+  const note = parseNoteHeader(file.header);
   await ports.handleNotification(note, ports.models.webmail.findAccountByName(note.mailbox));
 }
 

@@ -78,7 +78,8 @@ export function createMailboxHandler(ports: MailboxPorts): MailboxHandler {
       const link = await buildLinkFacts(ports, account, signIn);
       const isPasswordOnly = signIn.length > 0 && !allowsCode(signIn);
       // A combined notification has one link, which offers the methods of only one message.
-      const postponed = isPasswordOnly ? await postponeNotification(ports, account, spoolId) : null;
+      const mayPostpone = isPasswordOnly && !request.hasProof;
+      const postponed = mayPostpone ? await postponeNotification(ports, account, spoolId) : null;
       const earlierNotices: EarlierNotice[] = [];
       if (isPasswordOnly && chosenAt === null && !isNew)
         earlierNotices.push({ purpose: 'password', message: account.spoolId });

@@ -83,6 +83,14 @@ export async function recordNotification(
   return state.notifiedBy[notification] === node;
 }
 
+/** Returns true only for the opening that was recorded first, and on the gateway that recorded it. */
+export async function recordOpening(ports: SenderPorts, message: WebmailMessage): Promise<boolean> {
+  const { node } = ports;
+  const command = { type: 'TellOfLetter', what: 'read', node, at: message.atMs } as const;
+  const { notifiedBy, openedAt } = await updateStatus(ports, message, command, `${command.type} read`);
+  return notifiedBy.read === node && openedAt === message.atMs;
+}
+
 /** Records one server's response. If it completes the result, notifies the sender and returns that result. */
 export async function recordResult(
   ports: ReceiptPorts,

@@ -2,17 +2,18 @@
 
 import { hash } from 'node:crypto';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
+import { parseItemSpoolId } from '#node/partners/webmail/protocol/delivery.ts';
 import type { MessageMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { sealProofRequest, storeProofRequest } from '#node/storage/queue/proof-requests.ts';
-import { recordNotification, type SenderPorts } from './notify-sender.ts';
+import { recordOpening, type SenderPorts } from './notify-sender.ts';
 
 export interface OpeningPorts extends SenderPorts {
   readonly layout: Pick<Layout, 'queueReports' | 'spoolPublicKey'>;
 }
 
-/** Only the gateway that records the opening first requests the proof. The two online copies of a PDF count as one. */
+/** Only the opening that is recorded first gets a proof, whichever server reports it. The two online copies of a PDF count as one. */
 export async function requestOpeningProof(
   ports: OpeningPorts,
   note: Extract<Note, { readonly note: 'read' }>,
@@ -23,13 +24,19 @@ export async function requestOpeningProof(
   const recipient = pdf?.recipient ?? account?.address;
   if (evidence === undefined || recipient === undefined) return;
   const item = pdf?.item ?? note.item;
-  if (!(await recordNotification(ports, { ...note, item, about: metadata }, 'read'))) return;
+  if (!(await recordOpening(ports, { ...note, item, about: metadata }))) return;
   const delivery = {
     kind: 'webmail',
     storedAt: null,
     firstOpenedAt: new Date(note.atMs).toISOString(),
+    ...(note.signIn?.length ? { signInMethods: note.signIn } : {}),
   } as const;
-  const request = { evidence, recipients: [], deliveries: [{ recipient, delivery, handedOver: null }] };
+  const request = {
+    evidence,
+    recipients: [],
+    deliveries: [{ recipient, delivery, handedOver: null }],
+    spoolId: parseItemSpoolId(item) ?? undefined,
+  };
   // Not named after the message, which the cluster has finished with.
   const id = `${ports.node}.0.proof-${hash('sha256', item).slice(0, 32)}`;
   await storeProofRequest(ports.layout, id, sealProofRequest(ports.layout, request));

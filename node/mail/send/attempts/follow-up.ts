@@ -3,7 +3,7 @@
 import type { ProgressClient } from '#node/cluster/shadow/clients/progress-client.ts';
 import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { FollowUpMessage } from '#node/storage/queue/queue-header.ts';
+import type { FollowUpMessage, QueueHeader } from '#node/storage/queue/queue-header.ts';
 import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
 import { toSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { Attempt } from './attempt.ts';
@@ -26,9 +26,8 @@ export async function queueFollowUps(
   const { then: followUps } = header;
   if (!followUps || !results.some(({ outcome }) => outcome === 'accepted')) return true;
   try {
-    // A follow-up's lifetime starts now, because its predecessor may have waited for days.
     await enqueueFollowUps(
-      followUps.map(({ header, mail }) => ({ header: { ...header, createdAtMs: now() }, mail })),
+      followUps.map(({ header, mail }) => ({ header: withPredecessorTime(header, now()), mail })),
     );
     for (const { header: next } of followUps)
       progress.notify({ type: 'reported', spoolId: toSpoolId(next.queueId), queueId: next.queueId });
@@ -38,4 +37,13 @@ export async function queueFollowUps(
     log.error({ queueId: header.queueId, error: error.message }, 'cannot queue the follow-up message');
     return false;
   }
+}
+
+/** A follow-up's lifetime starts when its predecessor is delivered, because that may have waited for days. */
+function withPredecessorTime({ proof, ...header }: QueueHeader, deliveredAtMs: number): QueueHeader {
+  return {
+    ...header,
+    createdAtMs: deliveredAtMs,
+    ...(proof && { proof: proof.mailbox ? { ...proof, mailbox: { storedAtMs: deliveredAtMs } } : proof }),
+  };
 }

@@ -1,7 +1,7 @@
 /** Records how a message was accepted, and requests the proofs of delivery that its sender asked for. */
 
 import { hash } from 'node:crypto';
-import type { DeliveryStatement } from '#domain/mail/delivery-proof.ts';
+import type { DeliveryStatement, ServerAcceptance } from '#domain/mail/delivery-proof.ts';
 import { proofMarker } from '#node/cluster/shadow/protocol/progress.ts';
 import { getDomain } from '#node/mail/routing/mailer-table.ts';
 import type { DeliveryResult } from '#node/mail/smtp-client/delivery-result.ts';
@@ -14,29 +14,28 @@ import type { FollowUpPorts } from './follow-up.ts';
 export interface ProofPorts extends Pick<FollowUpPorts, 'progress' | 'now' | 'log'> {
   /** Durable once it resolves, with the sealed request. Rejects with a file system error. */
   readonly storeProofRequest: (id: string, request: ProofRequest) => Promise<string>;
-  readonly journal: { isFinished(queueId: string): boolean };
 }
 
 /** `accepted` are the indices that `results` belong to. Never rejects: a missing proof must not repeat the delivery. */
 export async function requestProofs(
-  { storeProofRequest, journal, progress, now, log }: ProofPorts,
+  { storeProofRequest, progress, now, log }: ProofPorts,
   attempt: Attempt,
   accepted: readonly number[],
   results: readonly DeliveryResult[],
   connection: Connection,
 ): Promise<void> {
-  const { proof, webmail, queueId, envelope } = attempt.header;
-  // Of several webmail servers, the first counts.
-  if (!proof || webmail?.beside?.some((id) => journal.isFinished(id))) return;
+  const { proof, queueId, envelope } = attempt.header;
+  if (!proof) return;
   const requested = new Set(proof.recipients);
   const at = new Date(now()).toISOString();
   const deliveries = accepted.flatMap((index, i) => {
     const { address: recipient } = recipientAt(attempt, index);
     if (!requested.has(recipient)) return [];
     const { text, handedOver = null } = results[i]!;
-    const delivery = webmail
-      ? ({ kind: 'webmail', storedAt: at, firstOpenedAt: null } as const)
-      : describeAcceptance(connection, recipient, text, at);
+    const acceptance = describeAcceptance(connection, recipient, text, at);
+    const delivery = proof.mailbox
+      ? describeNotification(acceptance, proof.mailbox.storedAtMs)
+      : ({ kind: 'server', ...acceptance } as const);
     return [{ recipient, delivery, handedOver }];
   });
   if (deliveries.length === 0) return;
@@ -52,18 +51,25 @@ export async function requestProofs(
   }
 }
 
+function describeNotification(
+  notification: ServerAcceptance,
+  storedAtMs: number | undefined,
+): DeliveryStatement['delivery'] {
+  const storedAt = storedAtMs === undefined ? null : new Date(storedAtMs).toISOString();
+  return { kind: 'webmail', storedAt, firstOpenedAt: null, notification };
+}
+
 function describeAcceptance(
   { server, tls, proof: authentication }: Connection,
   recipient: string,
   reply: string,
   acceptedAt: string,
-): DeliveryStatement['delivery'] {
+): ServerAcceptance {
   const [version = '', cipher = ''] = tls?.split(' ') ?? [];
   return {
-    kind: 'server',
     name: server.name,
     address: server.address,
-    role: server.mxOf === getDomain(recipient) ? 'mx' : 'relay',
+    role: server.mxDomain === getDomain(recipient) ? 'mx' : 'relay',
     reply,
     acceptedAt,
     tls: tls === null ? null : { version, cipher, verification: authentication ?? 'none' },

@@ -104,8 +104,8 @@ async function transmitBatch(
   if ('outcome' in transmission)
     return { results: expandToBatch(repeatForEach(sendable, transmission)), termination: 'replied' };
   const sizeBytes = message.contentSize(transmission);
-  const { proof, webmail } = message.header;
-  const handedOver = proof && !webmail ? await digestContent(message.content(transmission)) : null;
+  const { proof } = message.header;
+  const handedOver = proof && !proof.mailbox ? await digestContent(message.content(transmission)) : null;
   const delivered = await connection.deliver(transmission, message.content(transmission), sizeBytes);
   const results = handedOver
     ? delivered.results.map((result) => ({ ...result, handedOver }))

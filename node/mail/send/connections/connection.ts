@@ -57,7 +57,7 @@ interface NextHopServer {
   readonly name: string;
   readonly address: string;
   /** The domain in whose DNS the server was found; null if a route names it, or may have. */
-  readonly mxOf: string | null;
+  readonly mxDomain: string | null;
 }
 
 export interface Connection {
@@ -239,9 +239,9 @@ function wrapSession(
   };
   watchForShutdown();
   const offers = (extension: string): boolean => session.getExtension(extension) !== null;
-  const mxOf = target.kind === 'mx' && fallbackHops === undefined ? target.domain : null;
+  const mxDomain = target.kind === 'mx' && fallbackHops === undefined ? target.domain : null;
   return {
-    server: { name: dialled.hostname, address: dialled.address, mxOf },
+    server: { name: dialled.hostname, address: dialled.address, mxDomain },
     nextHop: formatNextHop(dialled),
     tls: describeTls(session),
     proof: describeTls(session) === null ? null : authenticatedBy,

@@ -83,7 +83,7 @@ export async function openWebmailConnection(
   }
 
   return {
-    server: { name: dialled.hostname, address: dialled.address, mxOf: null },
+    server: { name: dialled.hostname, address: dialled.address, mxDomain: null },
     nextHop: `webmail ${dialled.hostname}[${dialled.address}]:${dialled.port}`,
     tls: `${socket.getProtocol()} ${socket.getCipher().name}`,
     proof: null,

@@ -5,6 +5,7 @@
 
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
+import { SIGN_IN_METHODS, type SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import { ITEM_NAME, MAILBOX_NAME, SEALED_METADATA } from './delivery.ts';
 
 const commonFields = { mailbox: z.string().regex(MAILBOX_NAME), atMs: z.number().int().nonnegative() };
@@ -20,7 +21,7 @@ const resultFields = {
 /** How long an emailed code is valid. */
 export const EMAIL_CODE_VALID_MINUTES = 10;
 
-export const notificationSchema = z.discriminatedUnion('note', [
+const notificationSchema = z.discriminatedUnion('note', [
   /** The partner chose a password, so the gateway-issued one no longer opens the mailbox. */
   z.strictObject({
     note: z.literal('password-chosen'),
@@ -28,7 +29,12 @@ export const notificationSchema = z.discriminatedUnion('note', [
     /** The mailbox's password version. A later reset by the gateway takes precedence. */
     series: z.number().int().positive(),
   }),
-  z.strictObject({ note: z.literal('read'), ...messageFields }),
+  /** `signIn` has the methods that the reader's session had completed. */
+  z.strictObject({
+    note: z.literal('read'),
+    ...messageFields,
+    signIn: z.array(z.enum(SIGN_IN_METHODS)).optional(),
+  }),
   z.strictObject({ note: z.literal('answered'), ...messageFields }),
   /** The message is still unread at its announcement time. `cameAtMs` is the arrival of the latest such message. */
   z.strictObject({ note: z.literal('waiting'), ...messageFields, cameAtMs: commonFields.atMs }),
@@ -64,4 +70,15 @@ export interface NoteHeader {
   readonly v: 1;
   /** The note that the server reports. */
   readonly told: Note; // legacy name
+  /** Belongs to a `read` note, which earlier releases would reject if it had this field. */
+  readonly signIn?: readonly SignInMethod[] | undefined;
 }
+
+export function toNoteHeader(note: Note): NoteHeader {
+  if (note.note !== 'read') return { v: 1, told: note }; // legacy name
+  const { signIn, ...fields } = note;
+  return { v: 1, told: fields, signIn }; // legacy name
+}
+
+export const parseNoteHeader = ({ signIn, ...header }: NoteHeader): Note =>
+  notificationSchema.parse({ ...header.told, ...(signIn && { signIn }) }); // legacy name

@@ -214,7 +214,7 @@ export const PDF_REQUESTS: RequestSchemas<PdfKeysPort> = {
   }),
   webmailCodeKeys: z.strictObject({ stream: webmailStream, createdVersion: version }),
   webmailNameKey: z.strictObject({}),
-  signInSecret: z.strictObject({ purpose: z.enum(['codes', 'links', 'add-in']) }),
+  signInSecret: z.strictObject({ purpose: z.enum(['codes', 'links', 'add-in', 'proofs']) }),
 };
 
 /** Requests on the socket that only `web` may use. */

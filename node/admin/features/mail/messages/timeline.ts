@@ -29,7 +29,8 @@ export interface TimelineEntry {
     | `act-${QuarantineActionTrace['act']}`
     | `mailbox-${Exclude<MailboxEvent['act'], 'announced'>}`
     | 'proof-issued'
-    | 'proof-deferred';
+    | 'proof-deferred'
+    | 'proof-discarded';
   readonly recipients: readonly string[];
   /** The next hop. */
   readonly host: string;
@@ -74,7 +75,8 @@ export function buildTimeline(parts: MessageRecords): TimelineEntry[] {
     events.push({ ...EMPTY_FIELDS, atMs, what: `mailbox-${act}`, recipients: [recipient] });
   }
   for (const { atMs, act, recipient, reason = '' } of proofs) {
-    events.push({ ...EMPTY_FIELDS, atMs, what: `proof-${act}`, recipients: [recipient], answer: reason });
+    const recipients = recipient === '' ? [] : [recipient];
+    events.push({ ...EMPTY_FIELDS, atMs, what: `proof-${act}`, recipients, answer: reason });
   }
   for (const { record, notice } of attemptRecords(parts)) {
     const { atMs, recipients, nextHop: host, reply, by = '', reason = '' } = record;

@@ -145,7 +145,7 @@ export type MailboxRecord = z.infer<typeof mailboxSchema>;
 /** From `protect`: a proof of delivery, or why it has to wait (node/mail/protect/proofs/issue-proofs.ts). */
 const proofSchema = z.looseObject({
   event: z.literal('proof'),
-  act: z.enum(['issued', 'deferred']),
+  act: z.enum(['issued', 'deferred', 'discarded']),
   atMs: z.number(),
   spoolId: z.string(),
   recipient: z.string(),

@@ -18,13 +18,13 @@ import { type Classified, classify, listMissingKeys } from './gather-facts.ts';
 export async function classifyWithKeys(
   parsed: ParsedMail,
   requestFacts: RequestFacts<PolicySnapshot>,
-  { callMain, settings }: PipelinePorts,
+  { callMain, settings, pdfKeys }: PipelinePorts,
 ): Promise<Classified<PolicySnapshot>> {
   const lookUpUsers = (addresses: readonly string[]): Promise<null> => callMain('lookUpUsers', { addresses });
   const documents: DocumentPort = (request) => callMain('readDocuments', request);
   const requestFactsInOrder: typeof requestFacts = (request) =>
     requestFacts({ ...request, spoolId: parsed.header.spoolId, logHead: parsed.header.logHead });
-  const initial = await classify(parsed, requestFactsInOrder, lookUpUsers, documents);
+  const initial = await classify(parsed, requestFactsInOrder, lookUpUsers, documents, pdfKeys);
   const getRuleSet = (recipient: string): CompiledRuleSet => initial.getPolicy(recipient).ruleSet;
   // Defer before decrypting or searching for keys: many messages may be waiting while a directory is down.
   if (hasUnknownUser(initial.mail))
@@ -44,7 +44,9 @@ export async function classifyWithKeys(
     callMain,
     initial.facts.clockUncertainty !== undefined,
   );
-  const current = mayHaveChanged ? await classify(parsed, requestFacts, lookUpUsers, documents) : initial;
+  const current = mayHaveChanged
+    ? await classify(parsed, requestFacts, lookUpUsers, documents, pdfKeys)
+    : initial;
   const allowsUnencrypted = settings.lookups?.onFailure === 'follow-rule';
   return { ...current, mail: withFailedLookups(current.mail, failed, allowsUnencrypted) };
 }

@@ -22,6 +22,8 @@ import { readOutlookThreadKeys } from '#node/formats/inspection/outlook-thread-k
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import { lazy } from '#node/platform/runtime/lazy.ts';
 import { repairMime } from '../content/content.ts';
+import type { ProofSecretPort } from '../content/proof-mac.ts';
+import { refersToProof } from '../content/proof-message-id.ts';
 import { hasWinmail, listFilesAndContainers, unpackWinmailCached } from '../content/winmail.ts';
 import type { PolicyContext, RequestFacts } from '../contracts/requests.ts';
 import { withSubjectNumber } from '../plan/number-command.ts';
@@ -35,12 +37,16 @@ export interface Classified<Policy> extends PolicyContext<Policy> {
 
 const detectFiles = lazy(async () => (await import('#node/formats/inspection/detect-files.ts')).detectFiles);
 
-/** Without `documents`, the declared types of attachments stand in for the detected ones. */
+/**
+ * Without `documents`, the declared types of attachments stand in for the detected ones. Without `pdfKeys`, the forward of a
+ * proof of delivery is not recognised.
+ */
 export async function classify<Policy extends { readonly ruleSet: CompiledRuleSet }>(
   parsed: ParsedMail,
   requestFacts: RequestFacts<Policy>,
   lookUpUsers: LookUpUsers,
   documents?: DocumentPort,
+  pdfKeys?: ProofSecretPort,
 ): Promise<Classified<Policy>> {
   const { header, octets, entity } = parsed;
   const repaired = header.session.zone === 'inside' ? repairMime(parsed, true) : parsed;
@@ -54,6 +60,10 @@ export async function classify<Policy extends { readonly ruleSet: CompiledRuleSe
     header.session.zone === 'inside'
       ? parseAutomaticMessage(inspected.octets, inspected.entity, header.envelope.sender)
       : null;
+  const followsProof =
+    pdfKeys !== undefined &&
+    header.session.zone === 'inside' &&
+    (await refersToProof(pdfKeys, entity.header, header.session.receivedAtMs));
   const request = {
     sender: header.envelope.sender,
     claim: parseAuthorClaim(inspected.entity, header.envelope),
@@ -129,7 +139,12 @@ export async function classify<Policy extends { readonly ruleSet: CompiledRuleSe
     // Keep the original bytes, so that an untouched message leaves unmodified.
     const message = {
       ...classified,
-      facts: { ...classified.facts, attachments, isCalendar },
+      facts: {
+        ...classified.facts,
+        attachments,
+        isCalendar,
+        ...(followsProof && { refersToProof: followsProof }),
+      },
       octets,
       entity,
     };

@@ -8,33 +8,30 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { ProofEvidence } from '#domain/mail/proof-evidence.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { sealToPublicKey } from '#node/storage/spool/sealed-box.ts';
+import { computeProofMac, type ProofSecretPort } from './proof-mac.ts';
 
 const MAC_BYTES = 32;
-/** Separates it from everything else that is authenticated with this key. */
-const MAC_LABEL = Buffer.from('\0proof-of-delivery evidence 1\0');
-
-const computeMac = (keys: Pick<KeysPort, 'mac'>, content: Uint8Array): Promise<Uint8Array> =>
-  keys.mac({ purpose: 'status-header', data: Buffer.concat([MAC_LABEL, content]) });
 
 /** Compressed, because a webmail server stores only 3 KB for a message. `publicKey` is the gateways' raw X25519 key. */
 export async function sealEvidence(
-  keys: Pick<KeysPort, 'mac'>,
+  pdfKeys: ProofSecretPort,
   evidence: ProofEvidence,
   publicKey: Uint8Array,
 ): Promise<string> {
   const content = deflateRawSync(JSON.stringify(evidence));
-  const authenticated = Buffer.concat([await computeMac(keys, content), content]);
+  const authenticated = Buffer.concat([await computeProofMac(pdfKeys, 'evidence', content), content]);
   return sealToPublicKey(publicKey, authenticated).toString('base64url');
 }
 
 /** Returns null if the pipeline did not write it. Rejects with the errors of `keys`. */
 export async function openEvidence(
-  keys: Pick<KeysPort, 'mac' | 'openSealedKey'>,
+  { keys, pdfKeys }: { readonly keys: Pick<KeysPort, 'openSealedKey'>; readonly pdfKeys: ProofSecretPort },
   sealed: string,
 ): Promise<ProofEvidence | null> {
   const opened = await keys.openSealedKey({ box: Buffer.from(sealed, 'base64url') });
   const content = opened.subarray(MAC_BYTES);
   if (content.length === 0) return null;
-  if (!timingSafeEqual(opened.subarray(0, MAC_BYTES), await computeMac(keys, content))) return null;
+  if (!timingSafeEqual(opened.subarray(0, MAC_BYTES), await computeProofMac(pdfKeys, 'evidence', content)))
+    return null;
   return JSON.parse(inflateRawSync(content).toString('utf8')) as ProofEvidence;
 }

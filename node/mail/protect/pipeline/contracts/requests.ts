@@ -401,6 +401,8 @@ export interface MailboxRequest {
   readonly signIn?: readonly SignInMethod[];
   /** Another gateway has decided the message. No account or password is created, because nobody would be notified. */
   readonly isResumed?: boolean;
+  /** The sender gets a proof of delivery, which needs a notification about this message alone. */
+  readonly hasProof?: boolean;
 }
 
 /** Waiting for the recipient to choose a password, or for the event log or the messenger to become available. */

@@ -218,9 +218,15 @@ function buildMailboxCopies(
   followUp: OutgoingCopy | undefined,
   ports: PipelinePorts,
 ): OutgoingCopy[] {
+  // Any address gets a mailbox, even a mistyped one, so the proof of delivery waits for the notification.
+  const { proof, ...mailboxHeader } = header;
+  const withProof = (copy: OutgoingCopy): OutgoingCopy =>
+    proof
+      ? { ...copy, header: { ...copy.header, proof: { ...proof, id: copy.header.queueId, mailbox: {} } } }
+      : copy;
   // The notification has a fixed index, so that a gateway that rebuilds only some copies knows whether it was sent.
   const notifications = notification
-    ? [buildNoticeCopy(message, { ...notification, reportQuotesOriginal: true }, 0, ports)]
+    ? [withProof(buildNoticeCopy(message, { ...notification, reportQuotesOriginal: true }, 0, ports))]
     : [];
   const followedBy = followUp ? [...notifications, followUp] : notifications;
   const ids = servers.map((server, i) => (i > 0 ? `${header.queueId}.${server}` : header.queueId));
@@ -229,8 +235,8 @@ function buildMailboxCopies(
   const isRedundant = ports.resumed && expiresAtMs && ids.some((id) => ports.progressEntries.has(id));
   return servers.map((server, i) => ({
     header: {
-      ...header,
-      ...(isRedundant ? { kind: 'copy' as const, expiresAtMs, proof: undefined } : {}),
+      ...mailboxHeader,
+      ...(isRedundant ? { kind: 'copy' as const, expiresAtMs } : {}),
       ...(i > 0 && { queueId: ids[i] as string, kind: 'copy' as const }),
       webmail: { server, delivery, headerBytes, beside: ids.filter((_, other) => other !== i) },
     },

@@ -11,6 +11,7 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { removeCommands } from '#domain/formats/mime/subject.ts';
 import { findAssistant } from '#domain/mail/assistant.ts';
+import { isRewrittenSender } from '#domain/mail/author.ts';
 import { canAutoReply, findOwningOrganisation, reportDomain } from '#domain/mail/notices/notice.ts';
 import { type OutgoingNotice, type ProtectedMail, responsibleSender } from '#domain/mail/stages.ts';
 import { hasCalendar } from '#domain/mail/structure/meeting-request.ts';
@@ -22,8 +23,9 @@ import {
   type RecipientOutcome,
   type SenderNotice,
 } from '#domain/partners/webmail/sender-notice.ts';
+import { PROOF_COMMAND } from '#domain/policy/commands/key-commands.ts';
 import type { RecipientFacts } from '#domain/policy/facts.ts';
-import type { Copy } from '#domain/policy/planning/plan.ts';
+import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { includesReason } from '#domain/policy/reasons.ts';
 import { filesUsePdfPassword, getMailboxSignInMethods } from '#domain/policy/steps/sign-in.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
@@ -62,7 +64,13 @@ export async function buildSenderNotices(
     senderControlUrl !== undefined &&
     canNotify(message) &&
     (isRecallable(message) || findExpiryProblem(message) !== undefined);
-  const isNeeded = hasPasswordUpdate || access.numberOutcome || wasReleased || acknowledges || offersControl;
+  const isNeeded =
+    hasPasswordUpdate ||
+    access.numberOutcome ||
+    wasReleased ||
+    acknowledges ||
+    offersControl ||
+    shouldReportMissingProof(message, sender);
   if (!isNeeded && !(await shouldReportMissingSignature(message, sender, ports))) return [];
   // A notice about a copy that is bound to TLS promises another one if the connection fails.
   const isFollowedUp = acknowledges || message.outgoing.some(({ copy }) => copy.protection.encrypt === 'tls');
@@ -85,6 +93,18 @@ function canNotify({ header, facts, entity }: MessageWithoutNotices): boolean {
   const { sender, recipients } = header.envelope;
   if (facts.author === null || !canAutoReply(sender, entity.header)) return false;
   return !recipients.every(({ notify }) => notify?.includes('NEVER'));
+}
+
+const lacksProof = ({ proof, end }: RecipientPlan, { facts }: MessageWithoutNotices): boolean =>
+  facts.commands.has(PROOF_COMMAND) && proof === undefined && end.kind === 'delivered';
+
+/** A message without an internal author counts too, as long as one of our users sent it. */
+function shouldReportMissingProof(message: MessageWithoutNotices, sender: string): boolean {
+  const { header, facts, entity, plans } = message;
+  if (!plans.some((plan) => lacksProof(plan, message))) return false;
+  if (facts.automatic !== undefined || facts.isAutomaticResponse) return false;
+  const isOurUser = facts.senderIsOurs && !isRewrittenSender(sender);
+  return isOurUser && canAutoReply(header.envelope.sender, entity.header);
 }
 
 /** The From address that the author may not sign as. A forwarded meeting has its organiser there, which is no mistake. */
@@ -149,9 +169,12 @@ async function composeSenderNotice(
     { to: sender, subject, gateway, webmailUrl, language, messageId },
     ports,
   );
-  const recipients = message.plans.map(({ recipient }) => ({
-    address: recipient,
-    outcome: toRecipientOutcome(recipient, getResult(recipient), message, access),
+  const recipients = message.plans.map((plan) => ({
+    address: plan.recipient,
+    outcome: {
+      ...toRecipientOutcome(plan.recipient, getResult(plan.recipient), message, access),
+      lacksProof: lacksProof(plan, message),
+    },
   }));
   const { fromName, ...content } = buildSenderNotice({
     language,

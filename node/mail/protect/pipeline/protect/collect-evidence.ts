@@ -43,7 +43,7 @@ export interface EvidenceCollector {
 export function createEvidenceCollector(
   message: PlannedMail,
   commands: ReadonlySet<string>,
-  { keys, settings }: PipelinePorts,
+  { pdfKeys, settings }: PipelinePorts,
 ): EvidenceCollector {
   const requests = new Map(
     message.plans.flatMap(({ recipient, proof }) => (proof ? [[recipient, proof]] : [])),
@@ -91,7 +91,7 @@ export function createEvidenceCollector(
   }
 
   const seal = (evidence: ProofEvidence): Promise<string> =>
-    sealEvidence(keys, evidence, readFileSync(settings.layout.spoolPublicKey));
+    sealEvidence(pdfKeys, evidence, readFileSync(settings.layout.spoolPublicKey));
 
   return {
     async forDelivery(group, hasLinkedFiles, keyIds) {

@@ -114,7 +114,7 @@ export async function requestMailboxes(
   const days = senderControlUrl === undefined ? null : parseExpiryDays(message.facts.subject);
   const isResumed = ports.resumed !== undefined;
   const wantsReset = !isResumed && requestsWebmailReset(message, webmailReset);
-  for (const { recipient, copies } of message.plans) {
+  for (const { recipient, copies, proof } of message.plans) {
     const mailboxCopies = copies.filter((copy) => copy.protection.encrypt === 'webmail' || copy.linksFiles);
     const signIn = [...new Set(mailboxCopies.flatMap(getMailboxSignInMethods))];
     const reset = wantsReset && isOnlyAddressee(message, recipient);
@@ -127,6 +127,7 @@ export async function requestMailboxes(
       reset,
       signIn,
       isResumed,
+      hasProof: proof !== undefined,
     });
     const goesToSender =
       response.kind === 'ready' &&

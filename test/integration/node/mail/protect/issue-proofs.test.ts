@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { ERASED_ADDRESS } from '#domain/users/erasure/pseudonym.ts';
 import { issueProofsJob } from '#node/mail/protect/proofs/issue-proofs.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -44,6 +45,7 @@ async function request(recipients: string[], timeStamp?: string, delivered = rec
 
 function startJob(settings: Partial<Settings> = {}, failingWrite = 0) {
   const emails: string[] = [];
+  const traces: object[] = [];
   let delayMs = 0;
   let writeCount = 0;
   const job = issueProofsJob({
@@ -51,10 +53,11 @@ function startJob(settings: Partial<Settings> = {}, failingWrite = 0) {
     layout: stage.gateway.layout,
     models: stage.models,
     keys: stage.gateway.ports.keys,
+    pdfKeys: stage.ports.pdfKeys,
     hostname: 'gw.example.org',
     nowMs: () => Date.now() + delayMs,
     log: { warn() {}, error() {} } as unknown as Log,
-    journal: { write() {} },
+    journal: { write: (record) => void traces.push(record) },
     onIssued() {},
     timeStamp: async () => ({ token: null, reason: 'unreachable', isLate: false }),
     async write({ buildChunks }) {
@@ -64,6 +67,7 @@ function startJob(settings: Partial<Settings> = {}, failingWrite = 0) {
   });
   return {
     emails,
+    traces,
     async runAfter(ms: number): Promise<void> {
       delayMs = ms;
       await job.run(new AbortController().signal);
@@ -106,8 +110,9 @@ it('claims no real delivery in demo mode', async () => {
 it('certifies no other recipient than the pipeline saw, and discards a damaged request', async () => {
   await request([bob], undefined, ['mallory@partner.example', bob]);
   await storeProofRequest(stage.gateway.layout, 'damaged', 'AAAA');
-  const { emails, runAfter } = startJob();
+  const { emails, traces, runAfter } = startJob();
   await runAfter(0);
+  assert.partialDeepStrictEqual(traces, [{ act: 'discarded', reason: 'the request is damaged' }]);
   assert.deepEqual(emails.map(listRecipients), [[bob]]);
   assert.deepEqual(listProofRequests(stage.gateway.layout), []);
 });
@@ -117,7 +122,31 @@ it('names no address that has been erased since', async (t) => {
   t.mock.method(stage.models.erasures, 'containsErasedAddress', (value: unknown) =>
     JSON.stringify(value).includes(bob),
   );
+  const { emails, traces, runAfter } = startJob();
+  await runAfter(0);
+  assert.partialDeepStrictEqual(traces, [{ act: 'discarded', recipient: ERASED_ADDRESS }, { act: 'issued' }]);
+  assert.deepEqual(emails.map(listRecipients), [['carol@partner.example']]);
+});
+
+it('sends an email whose forward gets no proof', async () => {
+  await request([bob]);
   const { emails, runAfter } = startJob();
   await runAfter(0);
-  assert.deepEqual(emails.map(listRecipients), [['carol@partner.example']]);
+  const [, messageId] = /^Message-ID:\s+(<.+>)/m.exec(emails[0]!) ?? assert.fail(emails[0]);
+  const { mail } = await stage.send(`From: ${alice}\nIn-Reply-To: ${messageId}\n\ntext\n`, [bob]);
+  assert.deepEqual(
+    mail.outgoing.map(({ proof }) => proof),
+    [undefined],
+  );
+});
+
+it('issues a proof that was requested before the cluster key was rotated', async () => {
+  await request([bob]);
+  const { keys } = stage.gateway.ports;
+  const holders = [{ node: 'gateway-1', nodeKey: await keys.nodeKey({}) }];
+  await keys.rotateClusterKey({ replacement: 'r1', keyVersion: 1, holders });
+  await keys.refreshSecrets({ keyVersion: 1 });
+  const { emails, runAfter } = startJob();
+  await runAfter(0);
+  assert.deepEqual(emails.map(listRecipients), [[bob]]);
 });

@@ -8,19 +8,22 @@ import { hash, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { ProofEvidence } from '#domain/mail/proof-evidence.ts';
 import { ruleSetSchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
 import { ruleChoicesSchema, ruleSetFromChoices } from '#domain/policy/templates/rule-set-choices.ts';
+import { buildProofMessageId } from '#node/mail/protect/pipeline/content/proof-message-id.ts';
 import { openEvidence, sealEvidence } from '#node/mail/protect/pipeline/content/sealed-evidence.ts';
-import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
 import type { RewrittenMail } from '#node/mail/protect/pipeline/contracts/rewritten-mail.ts';
 import {
   createEvidenceCollector,
   type EvidenceCollector,
 } from '#node/mail/protect/pipeline/protect/collect-evidence.ts';
+import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { simpleTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import { winmailPart } from '#test/support/domain/formats/tnef/unpacked.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { readByPython } from '#test/support/mail-reader.ts';
 import { alice, type Left, type SendingStage, sendingStage } from './sending-stage.ts';
 
 const bob = 'bob@partner.example';
@@ -50,11 +53,12 @@ const compose = (subject: string, rest = '\ntext\n'): string =>
 
 async function readEvidence(sending: Promise<Left>): Promise<ProofEvidence[]> {
   const sealed = (await sending).mail.outgoing.flatMap(({ proof }) => proof?.evidence ?? []);
-  const opened = await Promise.all(
-    sealed.map((evidence) => openEvidence(stage.gateway.ports.keys, evidence)),
-  );
+  const opened = await Promise.all(sealed.map((evidence) => openEvidence(stage.ports, evidence)));
   return opened.map((evidence) => evidence ?? assert.fail('not authentic'));
 }
+
+const buildProofId = (atMs = Date.now()): Promise<string> =>
+  buildProofMessageId(stage.ports.pdfKeys, 'abc', 'gw.example.org', atMs);
 
 const listProved = async (sending: Promise<Left>): Promise<string[]> =>
   (await readEvidence(sending)).flatMap(({ recipients }) => recipients.map(({ address }) => address));
@@ -90,6 +94,22 @@ describe('the command {proof}', () => {
     assert.deepEqual(await listProved(stage.send(compose('[Proof] brochure'), [bob])), [bob]);
   });
 
+  it('tells the sender if a delivered message gets no proof', async () => {
+    const listNotified = async (sending: Promise<Left>): Promise<string[]> =>
+      (await sending).mails.flatMap(({ to, octets }) =>
+        readByPython([octets])[0]!.texts.join().includes('You will not get a proof of delivery') ? [to] : [],
+      );
+    const forward = { do: 'forward', to: [carol], instead: true };
+    await stage.publish({ rules: [always(NOTHING, forward)] });
+    assert.deepEqual(await listNotified(stage.send(compose('{proof}'), [bob])), [alice]);
+    assert.deepEqual(await listNotified(stage.send(compose('Offer'), [bob])), []);
+    await stage.publish({ rules: [always(NOTHING)] });
+    assert.deepEqual(await listNotified(stage.send(compose('{proof}'), [bob])), []);
+    const externalFrom = compose('{proof}').replace(alice, 'alice@club.example');
+    assert.deepEqual(await listNotified(stage.send(externalFrom, [bob])), [alice]);
+    assert.deepEqual(await listNotified(stage.send(externalFrom, [bob], 'alice@club.example')), []);
+  });
+
   it('can be renamed, and is ignored in mail from outside', async () => {
     await stage.publish({
       commands: { proof_of_delivery: 'nachweis', proof: 'proof' },
@@ -122,7 +142,7 @@ describe('the action proof', () => {
     await stage.publish({ rules: [always(NOTHING, PROOF)] });
     const send = (field: string, subject = 'Offer', from: string | null = alice): Promise<string[]> =>
       listProved(stage.send(compose(subject, `${field}\n\ntext\n`), [bob], from));
-    const forwardsProof = 'References: <1@example.org> <sealgate-proof.1@gw.example.org>';
+    const forwardsProof = `References: <1@example.org> ${await buildProofId()}`;
     assert.deepEqual(await send('Auto-Submitted: auto-generated'), [bob]);
     assert.deepEqual(await send('Auto-Submitted: auto-replied', '{proof}'), []);
     assert.deepEqual(await send(`X-MS-Exchange-Inbox-Rules-Loop: ${alice}`), []);
@@ -130,6 +150,36 @@ describe('the action proof', () => {
     assert.deepEqual(await send(forwardsProof), []);
     assert.deepEqual(await send(forwardsProof, '{proof}'), [bob]);
     assert.deepEqual(await listProved(stage.send(compose('Offer'), [alice], bob, 'outside')), []);
+  });
+
+  it('cannot be switched off by the Message-IDs in an outsider’s message', async () => {
+    await stage.publish({ rules: [always(NOTHING, PROOF)] });
+    const genuine = await buildProofId();
+    const references = [
+      '<sealgate-proof.x@partner.example>',
+      genuine.replace('.abc.', '.abd.'),
+      await buildProofId(Date.now() - 2 * DAY_MS),
+      `${genuine} <1@partner.example>`,
+    ];
+    for (const ids of references) {
+      const reply = compose('Re: Offer', `References: ${ids}\n\ntext\n`);
+      assert.deepEqual(await listProved(stage.send(reply, [bob])), [bob], ids);
+    }
+  });
+
+  it('as in the manual’s example, weakens no later rule and covers its messages', async () => {
+    const manual = readFileSync('docs/reference/proof-of-delivery.md', 'utf8');
+    const { value: example } = readYaml(/```yaml\n(.*?)```/s.exec(manual)![1]!) as { value: object[] };
+    const hidesSubject = { ...always({ ...ENCRYPT, headers: 'hidden' }), when: { recipient: carol } };
+    await stage.publish({ ...WIZARD, rules: [...example, hidesSubject, ...WIZARD.rules] });
+    const send = (subject: string, to: string): Promise<ProofEvidence[]> =>
+      readEvidence(stage.send(compose(subject), [to]));
+    assert.partialDeepStrictEqual(await send('{secure} Notice of termination', bob), [
+      { protection: { method: 'smime' } },
+    ]);
+    assert.partialDeepStrictEqual(await send('Notice of termination', carol), [
+      { protection: { method: 'smime' }, message: { subject: null } },
+    ]);
   });
 
   it('covers no copy that the sender does not know of', async () => {
@@ -187,13 +237,8 @@ describe('the parts in the evidence', () => {
   const rewrite = async (message: string): Promise<RewrittenMail> =>
     (await stage.send(message, [bob])).mail as unknown as RewrittenMail;
 
-  function createCollector(mail: RewrittenMail): EvidenceCollector {
-    const { ports, layout } = stage.gateway;
-    return createEvidenceCollector(mail, new Set(), {
-      ...ports,
-      settings: { layout },
-    } as unknown as PipelinePorts);
-  }
+  const createCollector = (mail: RewrittenMail): EvidenceCollector =>
+    createEvidenceCollector(mail, new Set(), stage.ports);
 
   it('are marked if the mail client chooses between them', async () => {
     await stage.publish({ rules: [always(NOTHING, PROOF)] });
@@ -209,7 +254,6 @@ describe('the parts in the evidence', () => {
   it('are only those that a PDF or webmail shows', async () => {
     await stage.publish({ rules: [always(NOTHING, PROOF)] });
     const mail = await rewrite(compose('Offer', ALTERNATIVES));
-    const { keys } = stage.gateway.ports;
     const collector = createCollector(mail);
     const { copy } = mail.groups[0]!;
     for (const encrypt of ['pdf', 'webmail'] as const) {
@@ -217,7 +261,7 @@ describe('the parts in the evidence', () => {
       const { proof } = await collector.forDelivery(group, false, new Map());
       const { openingEvidence } = await collector.forOpening(group, false);
       for (const sealed of [proof!.evidence, openingEvidence![0]!])
-        assert.deepEqual(listParts((await openEvidence(keys, sealed))!), [
+        assert.deepEqual(listParts((await openEvidence(stage.ports, sealed))!), [
           ['text/html', undefined],
           ['card.pdf', undefined],
         ]);
@@ -232,7 +276,7 @@ describe('the parts in the evidence', () => {
     const { version } = (await rewrite(compose('Offer', ALTERNATIVES))).groups[0]!;
     const group = { ...received.groups[0]!, version: { ...version, isUnwrapped: true } };
     const { proof } = await createCollector(received).forDelivery(group, false, new Map());
-    assert.partialDeepStrictEqual(await openEvidence(stage.gateway.ports.keys, proof!.evidence), {
+    assert.partialDeepStrictEqual(await openEvidence(stage.ports, proof!.evidence), {
       message: { attachments: [{ name: null, sha256: hash('sha256', 'card') }] },
       protection: { isEncryptedBySender: false },
     });
@@ -299,12 +343,12 @@ describe('the evidence', () => {
 
   it('is rejected unless the pipeline wrote it', async () => {
     const [evidence] = await readEvidence(stage.send(compose('Offer'), [bob]));
-    const withoutKey = { mac: async () => new Uint8Array(32) };
+    const withoutKey = { signInSecret: async () => new Uint8Array(32) };
     const forged = await sealEvidence(
       withoutKey,
       evidence!,
       readFileSync(stage.gateway.layout.spoolPublicKey),
     );
-    assert.equal(await openEvidence(stage.gateway.ports.keys, forged), null);
+    assert.equal(await openEvidence(stage.ports, forged), null);
   });
 });

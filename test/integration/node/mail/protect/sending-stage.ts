@@ -36,6 +36,7 @@ import { rewriteGroups } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import { createRequestHandler } from '#node/mail/protect/requests/request-handlers.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
+import { createPdfKeysClient } from '#node/pki/keys/client.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { openMarkStore } from '#node/storage/conversations/mark-store.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -65,6 +66,7 @@ export interface Left {
 export interface SendingStage {
   readonly gateway: ScratchGateway;
   readonly models: ReadModels;
+  readonly ports: PipelinePorts;
   /** Brings the read models up to date with the log. */
   refresh(): Promise<void>;
   publish(ruleSet: object): Promise<void>;
@@ -145,12 +147,14 @@ export async function sendingStage(): Promise<SendingStage> {
     isRendererEnabled: false,
     upstreamGatewayListeners: ['scanned'],
   };
-  const ports = { settings, callMain, keys } as unknown as PipelinePorts;
+  const pdfKeys = createPdfKeysClient(gateway.layout);
+  const ports = { settings, callMain, keys, pdfKeys } as unknown as PipelinePorts;
   let mails = 0;
 
   return {
     gateway,
     models,
+    ports,
     refresh,
     publish,
     async send(text, to, from = alice, zone = 'inside', spooled = {}) {
@@ -176,6 +180,8 @@ export async function sendingStage(): Promise<SendingStage> {
           getPolicy: () => policy,
         }),
         (addresses) => callMain('lookUpUsers', { addresses }),
+        undefined,
+        pdfKeys,
       );
       const opened = await decryptMessage(mail, facts, () => published.book, ports);
       const planned = { ...opened, plans: planMessage(opened, () => policy.ruleSet) };
@@ -256,6 +262,9 @@ export async function sendingStage(): Promise<SendingStage> {
       await execute(ledger, userDecider, userStream(address), { type: 'RemoveUser', at }, meta());
       await refresh();
     },
-    stop: () => gateway.stop(),
+    stop() {
+      pdfKeys.close();
+      return gateway.stop();
+    },
   };
 }
