@@ -256,10 +256,14 @@ describe('another extension that replaces the custom headers', () => {
     const window = await compose({});
     await pressEncrypt(window);
     await window.edit({ subject: 'While writing' });
-    await until(async () => {
-      const { headers } = await window.read();
-      return headers['x-label'] === 'internal' && headers[HEADER] === 'yes';
-    }, 30_000);
+    await until(
+      async () => {
+        const { headers } = await window.read();
+        return headers['x-label'] === 'internal' && headers[HEADER] === 'yes';
+      },
+      30_000,
+      () => 'the header was not set again',
+    );
     assertEncrypted(await sendWithoutQuestion(window));
   });
 
