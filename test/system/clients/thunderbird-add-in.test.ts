@@ -100,13 +100,13 @@ describe('the Encrypt button', () => {
     assert.ok((await sendWithoutQuestion(other)).includes(SECRET));
   });
 
-  it('stays on in a reopened draft and through the Outbox, but not in a forward', async () => {
+  it('stays on in a reopened draft and through the Outbox, and in a forward', async () => {
     const window = await compose({ subject: 'Unfinished' });
     await pressEncrypt(window);
     const saved = await window.save('Draft');
     const forward = await addIn.reopen(saved, 'ForwardInline');
-    await forward.waitForButton(AUTOMATIC);
-    assert.deepEqual((await forward.read()).headers, {});
+    await forward.waitForButton(ENCRYPT);
+    assert.deepEqual((await forward.read()).headers, { [HEADER]: 'yes' });
     const draft = await addIn.reopen(saved, 'Draft');
     assertEncrypted(await stage.nextMessage(SAM, () => draft.sendLater()));
   });
@@ -208,9 +208,11 @@ describe('a saved message', () => {
     assert.equal(await readHeader(await addIn.reopen(uri, 'Draft')), 'yes');
   });
 
-  it('does not take the button from the message that it answers, or from another draft', async () => {
+  it('takes the button from the message that it answers, but not from another draft', async () => {
     await addIn.store('Drafts', message(ALICE, TOM, 'Re: Marked', `${HEADER}: yes`));
-    const original = await addIn.store('Received', message(SAM, ALICE, 'Marked', `${HEADER}: yes`));
+    const marked = await addIn.store('Received', message(SAM, ALICE, 'Other', `${HEADER}: yes`));
+    assert.equal(await readHeader(await addIn.reopen(marked, 'Reply')), 'yes');
+    const original = await addIn.store('Received', message(SAM, ALICE, 'Marked', `${HEADER}: previewed`));
     const reply = await addIn.reopen(original, 'Reply');
     assert.equal(await readHeader(await addIn.reopen(await reply.save('Draft'), 'Draft')), undefined);
   });
@@ -360,6 +362,11 @@ describe('the preview', () => {
     assert.equal(await window.send(), `Encryption is not guaranteed for: ${TOM}`);
     await window.answer('cancel');
     await window.waitForButton('Sealgate: 1 of 2 encrypted');
+  });
+
+  it('does not count a recipient as unencrypted whose message is decided when sent', async () => {
+    const window = await compose({ from: BEA, to: TOM, subject: 'Re: Earlier' });
+    await window.waitForButton('Sealgate: decided when sent');
   });
 
   it('asks before sending if a lock has gone, also in a reopened draft', async () => {

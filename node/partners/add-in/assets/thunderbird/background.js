@@ -27,6 +27,9 @@ function buttonState({ hasButton, encrypt, phase, recipients }) {
   const isAllLocked = values.count === values.total;
   if (encrypt && isAllLocked) return { icon: 'locked', text: 'button.on' };
   if (values.total === 0) return { icon: 'automatic', text: 'button.off' };
+  // A count would say that these recipients get the message unencrypted.
+  const isOpen = external.every(({ isLocked, result }) => isLocked || result === 'undecided');
+  if (isOpen && !isAllLocked) return { icon: 'automatic', text: 'button.undecided' };
   return { icon: isAllLocked ? 'locked' : 'automatic', text: 'button.locked', values };
 }
 

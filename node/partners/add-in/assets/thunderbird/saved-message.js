@@ -1,7 +1,8 @@
-/** Thunderbird saves the header with a message, but drops it when it opens that message for editing. This finds it again. */
+/** Thunderbird saves the header with a message, but drops it when it opens that message for editing or quoting. This finds it again. */
 globalThis.SealgateSavedMessage = (() => {
   const HEADER_NAME = SealgateAddIn.HEADER.toLowerCase();
   const TIMEOUT_MS = 15_000;
+  const UNMARKED = { header: null, hasReferences: false };
   /** If the saved message cannot be read, the button may have been on. */
   const UNREADABLE = { header: 'yes', hasReferences: false };
   /** What OpenPGP leaves of an encrypted subject. */
@@ -34,7 +35,7 @@ globalThis.SealgateSavedMessage = (() => {
    */
   async function findCandidates({ type, relatedMessageId, subject, to, cc }) {
     const related = relatedMessageId ? [relatedMessageId] : [];
-    if (type === 'new') return related;
+    if (type !== 'draft') return related;
     const drafts = await listDrafts();
     const subjects = [subjectKey(subject), HIDDEN_SUBJECT];
     const addresses = addressesKey([...to, ...cc]);
@@ -47,9 +48,9 @@ globalThis.SealgateSavedMessage = (() => {
     return [...related, ...drafts.map(({ id }) => id)];
   }
 
-  /** Keeps the promises of every candidate. A template, or a message that is edited as new, keeps only the button. */
+  /** Keeps the promises of every candidate. Anything but a draft takes only the button from its original. */
   async function readCandidates(details) {
-    const saved = { header: null, hasReferences: false };
+    const saved = { ...UNMARKED };
     const recipients = await SealgateRecipients.resolve(details);
     for (const id of await findCandidates(details)) {
       const { headers } = await messenger.messages.getFull(id, { decrypt: false });
@@ -66,9 +67,10 @@ globalThis.SealgateSavedMessage = (() => {
    * @returns {Promise<{ header: string | null, hasReferences: boolean }>} Never rejects.
    */
   async function read(details) {
-    const isSaved = details.type === 'draft' || (details.type === 'new' && details.relatedMessageId);
-    if (!isSaved) return { header: null, hasReferences: false };
-    return SealgateAddIn.settleWithin(readCandidates(details), TIMEOUT_MS, UNREADABLE);
+    if (details.type !== 'draft' && !details.relatedMessageId) return UNMARKED;
+    // Few of the messages that one answers or forwards have the header.
+    const fallback = ['draft', 'new'].includes(details.type) ? UNREADABLE : UNMARKED;
+    return SealgateAddIn.settleWithin(readCandidates(details), TIMEOUT_MS, fallback);
   }
 
   return { read };
