@@ -145,6 +145,7 @@ export const MENU: readonly MenuItem[] = [
     page('network', '/system/network', 'network.view', 'operations/system#network'),
     page('backup', '/system/backup', 'backups.state', 'operations/backup'),
     page('settings', '/system/settings', 'settings.state', 'reference/configuration'),
+    page('addIn', '/system/add-in', 'addIn.status', 'guides/mail-add-in'),
     page('setup', '/system/setup', 'setup.carryOut', 'install/first-run#use-the-setup-wizard', { linkRequires: 'setup.state' }),
   ]),
   singleItem('configuration', IconServer2, 'cluster', '/cluster', 'cluster.status', 'operations/clustering', { requiresInPast: ['keyHome.status'] }),

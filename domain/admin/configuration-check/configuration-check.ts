@@ -39,11 +39,19 @@ export interface Finding {
   readonly source?: Site | 'branding' | 'listener' | 'certificate';
 }
 
-/** Why the gateway's own server cannot serve a link. `mismatch`: its certificate is for other names. */
-export type ServerProblem = 'off' | 'loopback' | 'noCertificate' | 'mismatch' | 'untrusted';
+/**
+ * Why the gateway's own server cannot serve a link. `mismatch`: its certificate is for other names. `webmailUrl`: the
+ * portal's URL has webmail's host and port. `otherPort`: another of the gateway's servers listens on the URL's port.
+ */
+export type ServerProblem =
+  'off' | 'loopback' | 'webmailUrl' | 'noCertificate' | 'mismatch' | 'otherPort' | 'untrusted';
 
-/** Why mail clients cannot use the add-in. `logFormat`: a gateway may not know its header field yet. */
-export type AddInProblem = ServerProblem | 'noUrl' | 'loopbackUrl' | 'logFormat';
+/** Why mail clients cannot reach the add-in. `logFormat`: a gateway may not know its header field yet. */
+export type AddInAccessProblem = ServerProblem | 'noUrl' | 'loopbackUrl' | 'logFormat';
+
+/** Devices may trust a private CA, and a firewall may forward the port. */
+const mayBeDeliberate = (problem: AddInAccessProblem): boolean =>
+  problem === 'untrusted' || problem === 'otherPort';
 
 export interface SenderDomain {
   readonly domain: string;
@@ -67,13 +75,13 @@ export interface ConfigurationFacts extends Services {
   /** The contact page or upload links are on, which use webmail whatever the rules say. */
   readonly hasVisitorPages: boolean;
   /** Absent unless the mail add-in's preview is on. */
-  readonly addIn?: { readonly url: string | null; readonly problem: AddInProblem | null };
+  readonly addIn?: { readonly url: string | null; readonly problems: readonly AddInAccessProblem[] };
   /** The sample domain and addresses that demo mode created and that still exist. */
   readonly demoData: readonly string[];
   /** The mail domains whose incoming mail would take the default route, although the others have a mail server. */
   readonly unroutedDomains: readonly string[];
-  /** Null if the server works, or runs on another machine. */
-  findServerProblem(site: Site, host: string): ServerProblem | null;
+  /** The most serious first. Empty if the server works, or runs on another machine. */
+  findServerProblems(site: Site, url: string): readonly ServerProblem[];
 }
 
 const MAX_NAMES_SHOWN = 3;
@@ -159,14 +167,14 @@ function passwordFindings(needs: readonly RuleNeeds[], facts: ConfigurationFacts
 }
 
 function addInFindings({ addIn }: ConfigurationFacts): Finding[] {
-  if (!addIn?.problem) return [];
-  if (addIn.problem !== 'untrusted') return [{ code: 'add-in-unavailable', facts: {} }];
-  // Managed clients may trust a private CA, so this finding can be dismissed.
+  const [problem] = addIn?.problems ?? [];
+  if (!addIn || !problem) return [];
+  if (!addIn.problems.every(mayBeDeliberate)) return [{ code: 'add-in-unavailable', facts: {} }];
   return [
     {
       code: 'link-not-public',
-      facts: { name: addIn.url ?? '', context: 'untrusted', site: 'portal' },
-      source: 'certificate',
+      facts: { name: addIn.url ?? '', context: problem, site: 'portal' },
+      source: problem === 'untrusted' ? 'certificate' : 'portal',
     },
   ];
 }
@@ -186,6 +194,15 @@ function linkFindings(needs: readonly RuleNeeds[], facts: ConfigurationFacts): F
   ];
 }
 
+/** The other problems are fixed where the URL is set. */
+const SERVER_SOURCES: Partial<Record<ServerProblem, Finding['source']>> = {
+  off: 'listener',
+  loopback: 'listener',
+  noCertificate: 'certificate',
+  mismatch: 'certificate',
+  untrusted: 'certificate',
+};
+
 function siteFindings(site: Site, defaultUrl: string, facts: ConfigurationFacts): Finding[] {
   const urls = facts.domains.map((domain) => domain[`${site}Url`] ?? defaultUrl);
   return [...new Set(urls.length > 0 ? urls : [defaultUrl])].flatMap((url): Finding[] => {
@@ -194,13 +211,13 @@ function siteFindings(site: Site, defaultUrl: string, facts: ConfigurationFacts)
     if (problem === 'loopback') return [{ code: 'link-loopback', facts: { name: url }, source }];
     const findings: Finding[] = [];
     if (problem) findings.push({ code: 'link-not-public', facts: { name: url, context: problem }, source });
-    const serverProblem = facts.findServerProblem(site, URL.parse(url)?.hostname ?? '');
+    const [serverProblem] = facts.findServerProblems(site, url);
     // An intranet's browsers may trust a private CA, and one finding for its URL is enough.
-    if (serverProblem === null || (serverProblem === 'untrusted' && problem)) return findings;
+    if (serverProblem === undefined || (mayBeDeliberate(serverProblem) && problem)) return findings;
     findings.push({
-      code: serverProblem === 'untrusted' ? 'link-not-public' : 'link-not-served',
+      code: mayBeDeliberate(serverProblem) ? 'link-not-public' : 'link-not-served',
       facts: { name: url, context: serverProblem, site },
-      source: serverProblem === 'off' || serverProblem === 'loopback' ? 'listener' : 'certificate',
+      source: SERVER_SOURCES[serverProblem] ?? source,
     });
     return findings;
   });

@@ -6,11 +6,18 @@ import { webmailAccountDecider } from '#domain/partners/webmail/webmail-account.
 import { computeWebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
 import { isRedirected, type Pass } from '#domain/policy/actions.ts';
+import { getAssumedRules } from '#domain/policy/analysis/assumed-rules.ts';
 import { compileNamedLists, type NamedLists } from '#domain/policy/conditions/named-lists.ts';
 import { partialMatch } from '#domain/policy/conditions/partial-match.ts';
 import { conjuncts } from '#domain/policy/conditions/rule-overlap.ts';
 import type { Direction, MailFacts, Method, RecipientFacts } from '#domain/policy/facts.ts';
+import {
+  leavesUnencrypted,
+  planWithCommands,
+  withSecureCommand,
+} from '#domain/policy/planning/plan-commands.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { isEnforced, type Rule } from '#domain/policy/rules/rule.ts';
 import { findActions, isTerminalPass } from '#domain/policy/rules/rule-actions.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
@@ -120,6 +127,26 @@ function analyzeRule(rule: Rule, lists: NamedLists, services: Services): RuleNee
     usesPassword: outcomes.some(({ usesPassword }) => usesPassword),
     signsAs: signed?.signsAs ?? null,
   };
+}
+
+/**
+ * Whether the rules would send an ordinary message with the command `secure` from one of these mail domains to a new
+ * recipient unencrypted. The add-in's button and locks make such a message bounce.
+ */
+export function ignoresSecureCommand(ruleSet: RuleSet, domains: readonly string[]): boolean {
+  const { ordinary } = getAssumedRules(compileRuleSet(ruleSet));
+  const recipient = createNewRecipient(ALL_SERVICES, new Set());
+  const senders = domains.length > 0 ? domains.map((domain) => `sender@${domain}`) : [SENDER];
+  return senders.some((sender) => {
+    const mail = withSecureCommand({
+      ...SAMPLE_MESSAGE,
+      sender,
+      author: sender,
+      sizeBytes: 1,
+      filesBytes: 0,
+    });
+    return leavesUnencrypted(planWithCommands(ordinary, mail, recipient, []), mail, recipient);
+  });
 }
 
 const usesPasswordMethod = (passes: readonly Pass[]): boolean =>

@@ -51,7 +51,7 @@ export const addInPreviewSetting = defineSetting({
   admin: {
     read: { name: 'addIn.previewSettings', access: 'system', roles: ['network-operator', 'system-operator'] },
     change: { name: 'addIn.setPreview', access: 'administrator' },
-    page: 'settings',
+    page: 'add-in',
     audit: 'row-if-changed',
   },
 });

@@ -57,6 +57,8 @@ export interface Notice {
   readonly fromName?: string | undefined;
   readonly to: string;
   readonly toName?: string | undefined;
+  /** Its kind usually goes to external users. Their salutation, closing and custom text do not apply. */
+  readonly isForInternalUser?: boolean;
 }
 
 export type NoticeBlock =
@@ -95,6 +97,7 @@ export function arrangeNotice(
   const builtIn = [...toParagraphs(text), ...essentials];
   // The other kinds have placeholders of their own, so their content already includes the custom text.
   if (!isSchema2Kind(kind)) return { subject, blocks: builtIn };
+  if (notice.isForInternalUser) return { subject, blocks: builtIn };
   const custom = content.ignoresCustomText ? undefined : letterhead.texts?.[kind];
   const fill = (template: string): string =>
     fillPlaceholders(template, {

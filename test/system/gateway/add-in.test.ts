@@ -9,6 +9,7 @@ import { ruleChoicesSchema, ruleSetFromChoices } from '#domain/policy/templates/
 import { EMPTY_DRAFT, runAddInGateway } from '#test/support/gateway/add-in.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
+import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 
 const alice = 'alice@example.org';
 const stranger = 'sam@stranger.example';
@@ -47,6 +48,14 @@ it('raises an alert, because other machines cannot reach this portal', async () 
   assert.match(JSON.stringify(await stage.gateway.admin.query('checklist.list')), /add-in-unavailable/);
 });
 
+it("refuses to give the portal another listener's port, before anything restarts", async () => {
+  const entries = [{ name: 'portal', value: `{address: 0.0.0.0, port: ${stage.gateway.insidePort}}` }];
+  await assert.rejects(
+    stage.gateway.admin.mutate('settings.preview', { entries }),
+    /receive\.listeners\.0\.port: .* is in use by portal\.port too/,
+  );
+});
+
 it('delivers a message as its preview said', async () => {
   const draft = { from: alice, to: [stranger, 'bob@example.org'] };
   assert.deepEqual(await stage.preview(token, draft), {
@@ -75,6 +84,16 @@ it('hides the keys of strangers once there is a second organisation, but not tho
     return results === 'pdf,encrypted';
   };
   await until(isRestricted, 90_000, () => results);
+});
+
+it("sets the portal's URL without resetting the other PDF settings", async () => {
+  const { admin, settingsFile } = stage.gateway;
+  const getPolicy = async () => (await admin.query<{ policy: object }>('pdf.policy')).policy;
+  const policy = { ...(await getPolicy()), subject: 'copied' };
+  await admin.mutate('pdf.setPolicy', { policy });
+  const portalUrl = 'https://secure.example.org:8443';
+  await expectSuccess(cli('--config', settingsFile)('pdf', 'set-portal-url', portalUrl));
+  assert.deepEqual(await getPolicy(), { ...policy, portalUrl });
 });
 
 it('ends all tokens when the preview is turned off and on', async () => {

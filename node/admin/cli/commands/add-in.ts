@@ -1,34 +1,49 @@
 /** `sealgate add-in`: the add-in for Outlook and Thunderbird. */
-import type { AddInProblem } from '#domain/admin/configuration-check/configuration-check.ts';
 import texts from '#locales/en/admin/system.json' with { type: 'json' };
+import type { Output } from '#node/admin/client/api.ts';
 import { arg, type Commands, command, optionalReason } from '../core/command.ts';
 import { oneOf } from '../core/values.ts';
 
-const REMEDIES: Readonly<Record<AddInProblem, string>> = {
-  off: "config set portal '{address: 0.0.0.0, port: 8443}'",
-  noUrl: 'pdf set-policy',
-  loopbackUrl: 'pdf set-policy',
-  logFormat: 'add-in preview on',
-  loopback: 'config set portal',
-  noCertificate: 'system certificates',
-  mismatch: 'system certificates',
-  untrusted: 'system certificates',
-};
+type Status = Output<'addIn.status'>;
 
-const describeProblem = (problem: AddInProblem | null) =>
-  problem !== null && [`!  ${texts.addIn.problem[problem]}`, `   Next: sealgate ${REMEDIES[problem]}`];
+function describeProblems({ problems, suggestion }: Status): string[] {
+  const setUrl = `pdf set-portal-url ${suggestion.url}`;
+  const upload = 'system upload-certificate portal FILE...';
+  const remedies: Record<Status['problems'][number], string> = {
+    off: `config set portal '${suggestion.portal}'`,
+    noUrl: setUrl,
+    loopbackUrl: setUrl,
+    webmailUrl: setUrl,
+    otherPort: setUrl,
+    logFormat: 'add-in preview on',
+    loopback: 'config show portal',
+    noCertificate: upload,
+    mismatch: upload,
+    untrusted: upload,
+    noRule: 'policy',
+  };
+  return problems.flatMap((problem) => [
+    `!  ${texts.addIn.problem[problem].replace('{{portal}}', suggestion.portal).replace('{{url}}', suggestion.url)}`,
+    `   Next: sealgate ${remedies[problem]}`,
+  ]);
+}
 
 export const commands: Commands = {
   'add-in show': command({
     summary: 'Show the download URLs of the add-in, and what it still needs',
     async run({ api, print }) {
-      const { downloads, problem } = await api.addIn.status.query();
+      const status = await api.addIn.status.query();
       const { enabled } = await api.addIn.previewSettings.query();
+      const { downloads } = status;
       print(
-        { downloads, problem, preview: enabled },
-        downloads !== null && [`Outlook      ${downloads.outlook}`, `Thunderbird  ${downloads.thunderbird}`],
-        `Preview      ${enabled ? 'on' : 'off'}`,
-        describeProblem(problem),
+        { ...status, preview: enabled },
+        downloads !== null && [
+          `Page for users  ${downloads.page}`,
+          `Outlook         ${downloads.outlook}`,
+          `Thunderbird     ${downloads.thunderbird}`,
+        ],
+        `Preview         ${enabled ? 'on' : 'off'}`,
+        describeProblems(status),
       );
     },
   }),
@@ -41,8 +56,12 @@ export const commands: Commands = {
     async run({ api, print }, { state, reason }) {
       const enabled = state === 'on';
       await api.addIn.setPreview.mutate({ enabled, reason });
-      const { problem } = await api.addIn.status.query();
-      print({ enabled, problem }, `The preview is ${state}.`, enabled && describeProblem(problem));
+      const status = await api.addIn.status.query();
+      print(
+        { enabled, problems: status.problems },
+        `The preview is ${state}.`,
+        enabled && describeProblems(status),
+      );
     },
   }),
 };

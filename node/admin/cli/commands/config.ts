@@ -7,11 +7,13 @@ import { existsSync, statSync } from 'node:fs';
 import { applicableScopes } from '#domain/admin/setup/shared-settings.ts';
 import { CommandFailed, isAccessDenied, noGatewayError } from '#node/admin/client/admin-client.ts';
 import { loadConfiguredCertificate, TLS_SECTIONS } from '#node/pki/tls/listener-certificate.ts';
+import { findPortClashes } from '#node/platform/config/listening-ports.ts';
 import { readConfigText } from '#node/platform/config/read-config-text.ts';
 import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { listPaths } from '#node/platform/config/settings-files.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
+import { formatSettingLocation } from '#node/platform/config/start-problem.ts';
 import { PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
 import {
   arg,
@@ -106,6 +108,9 @@ export const commands: Commands = {
       for (const section of TLS_SECTIONS) loadConfiguredCertificate(settings, section);
       const problems = flatten([
         ignored.map(({ place, problem }) => `${place}: ${problem}`),
+        findPortClashes(settings).map(
+          ({ path, problem }) => `${formatSettingLocation(settings, path)}: ${problem}`,
+        ),
         fileProblems(settings),
         hsmProblems(settings),
         sandboxProblems(settings),

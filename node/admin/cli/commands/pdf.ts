@@ -141,6 +141,19 @@ export const commands: Commands = {
     run: mutate((api) => api.pdf.setPolicy, 'done', { done: true }),
   }),
 
+  'pdf set-portal-url': command({
+    summary: "Set the reply portal's public URL, and keep the rest of the PDF policy",
+    details: 'The value - removes the URL.',
+    args: { url: arg('URL') },
+    options: { reason: optionalReason },
+    async run({ api, print }, { url, reason }) {
+      const { policy } = await api.pdf.policy.query();
+      const portalUrl = url === '-' ? null : url;
+      await api.pdf.setPolicy.mutate({ policy: { ...policy, portalUrl }, reason });
+      print({ portalUrl }, 'done');
+    },
+  }),
+
   'pdf templates': command({
     summary: 'Print the templates by mail domain as YAML, without their logos',
     supportsAt: true,

@@ -185,7 +185,7 @@ const KINDS: Readonly<Record<AlertCode, AlertKind>> = {
   'sms-no-provider': clusterAlert('/webmail?tab=sms', 'sms set'),
   'method-not-incoming': clusterAlert('/rules', 'policy show'),
   'password-delivery-unavailable': clusterAlert('/pdf?tab=policy', 'pdf set-policy'),
-  'add-in-unavailable': clusterAlert('/system/settings', 'add-in show'),
+  'add-in-unavailable': clusterAlert('/system/add-in', 'add-in show'),
   'registration-unavailable': clusterAlert('/pdf?tab=policy', 'pdf set-policy'),
   // The page and the command depend on where the link's URL is set (configuration-findings.ts).
   'link-loopback': clusterAlert('/webmail', '{{command}}'),

@@ -5,7 +5,9 @@ import { addressKey, canonicalDomain, parseMailbox } from '#domain/formats/addre
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type Rate, TokenBucket } from '#domain/kernel/token-bucket.ts';
 import { codeNotice } from '#domain/partners/notices/code-notice.ts';
+import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { CODE_VALID_MINUTES } from '#domain/partners/one-time-code.ts';
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { createCodeQuota } from '#node/mail/protect/codes/code-quota.ts';
 import { type CodePorts, issueCode, verifyCode } from '#node/mail/protect/codes/one-time-codes.ts';
 import { getAddressLanguage, type ProtectContext } from '#node/mail/protect/context/context.ts';
@@ -127,6 +129,8 @@ function sendCode(ports: AddInPorts, to: string, code: string): Promise<void> {
     id: `add-in code ${randomUUID()}`,
     spoolId: `${node}.0.add-in-code`,
     kind: 'signInCode',
+    isForInternalUser: true,
+    fromName: noticeTexts(language)('sender.fromName'),
     to,
     toName: user?.name,
     language,
@@ -148,12 +152,16 @@ async function findSite({ models, settings, pdfKeys }: AddInPorts, host: string)
   const base = getAddInUrl(models, settings, owner) ?? commonUrl;
   const { hostname } = new URL(base);
   const domain = domains.find((name) => `.${hostname}`.endsWith(`.${name}`)) ?? null;
-  const brandedDomain = owner ?? domain;
+  // The common URL belongs to the first organisation, as the gateway's host name does.
+  const firstDomain = domains.find(
+    (name) => models.users.findOrganisation(`@${name}`) === FIRST_ORGANISATION,
+  );
+  const brandedDomain = owner ?? domain ?? firstDomain;
   return {
     base,
     id: deriveGuid(await pdfKeys.signInSecret({ purpose: 'add-in' })),
     domain,
-    branding: brandedDomain === null ? DEFAULT_BRANDING : getDomainBranding(models, brandedDomain, 'en'),
+    branding: brandedDomain === undefined ? DEFAULT_BRANDING : getDomainBranding(models, brandedDomain, 'en'),
   };
 }
 

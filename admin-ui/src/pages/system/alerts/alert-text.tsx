@@ -25,6 +25,7 @@ const REQUIRED_PROCEDURES: Readonly<Record<string, string>> = {
   '/log': 'audit.events',
   '/operators': 'operators.list',
   '/system/machines': 'system.machines',
+  '/system/add-in': 'addIn.status',
   '/system/certificates': 'serverCertificates.list',
   '/system/network': 'network.view',
   '/system': 'alarms.channels',

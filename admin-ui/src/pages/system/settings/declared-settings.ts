@@ -30,7 +30,7 @@ export const FILE_SETTINGS = [
 export const SWITCHES = [
   {
     name: 'addInPreview',
-    page: 'settings',
+    page: 'add-in',
     read: 'addIn.previewSettings',
     change: 'addIn.setPreview',
     needsReason: false,

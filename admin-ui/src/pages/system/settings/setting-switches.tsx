@@ -15,7 +15,7 @@ import { SWITCHES } from './declared-settings.ts';
 
 interface SettingSwitch {
   readonly name: string;
-  readonly page: 'settings' | 'quarantine' | 'expiring';
+  readonly page: 'settings' | 'quarantine' | 'expiring' | 'add-in';
   /** The API procedure that reads the setting. */
   readonly read: string;
   /** The API procedure that changes it. */

@@ -16,7 +16,6 @@ import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { BodyText, Caption, LongText, StatusBadge } from '#ui/components/text.tsx';
-import { AddInCard } from './add-in-card.tsx';
 import { ClusterSettingsCard } from './cluster-settings.tsx';
 import { EntryDialog } from './entry-dialog.tsx';
 import { SettingSwitches } from './setting-switches.tsx';
@@ -40,7 +39,6 @@ export function SettingsPage() {
     <>
       <PageHeader title={t('settings.title')} lead={t('settings.lead')} />
       <WithSettings>{(state) => <Entries state={state} />}</WithSettings>
-      <AddInCard />
       <SettingSwitches page="settings" />
     </>
   );

@@ -3,7 +3,7 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import {
-  type AddInProblem,
+  type AddInAccessProblem,
   type ConfigurationFacts,
   checkConfiguration,
   FINDING_ITEMS,
@@ -25,6 +25,7 @@ import { getAddInUrl, isAddInSupported } from '#node/partners/add-in/add-in-url.
 import { getDomainTemplate } from '#node/partners/page-kit/branding.ts';
 import { listPublicSigners, PUBLIC_PROTOCOLS } from '#node/pki/keyring/public-signers.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
+import { addressesOverlap, listOpenPorts } from '#node/platform/config/listening-ports.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { hasPublicRoot } from '#node/platform/fetch/public-cas.ts';
@@ -61,12 +62,13 @@ export interface PlannedConfiguration {
 /** Where a link is fixed, if not on its alert's usual page. */
 const REMEDIES: Readonly<Record<NonNullable<Finding['source']>, { page: string; command: string }>> = {
   webmail: { page: '/webmail?tab=policy', command: 'webmail set-policy' },
-  portal: { page: '/pdf?tab=policy', command: 'pdf set-policy' },
+  portal: { page: '/pdf?tab=policy', command: 'pdf set-portal-url URL' },
   branding: { page: '/rules?tab=notifications', command: 'branding set' },
   listener: { page: '/system/settings', command: 'config set' },
   certificate: { page: '/system/certificates', command: 'system certificates' },
 };
 
+const HTTPS_PORT = 443;
 const BUILT_IN_LISTENER = { page: '/system/settings', command: 'webmail enable --address 0.0.0.0' };
 
 /** Amber, because mail keeps flowing: a red alert would also block failover drills. */
@@ -131,7 +133,7 @@ function gatherFacts(deps: Deps, planned: PlannedConfiguration): ConfigurationFa
       ...(planned.removesDemoData ? [] : listSampleRecipients(models)),
     ],
     unroutedDomains: unroutedDomains(models, settings, domains),
-    findServerProblem: (site, host) => findServerProblem({ models, settings }, site, host),
+    findServerProblems: (site, url) => findServerProblems({ models, settings }, site, url, webmailUrl),
   };
 }
 
@@ -146,7 +148,7 @@ function unroutedDomains(models: ReadModels, { send }: Settings, domains: readon
   return hasMailServer ? rows.flatMap(({ domain, row }) => (row && row.domain !== '*' ? [] : domain)) : [];
 }
 
-function domainsUsingRuleSet({ users, policy }: ReadModels, owner: string | null): string[] {
+export function domainsUsingRuleSet({ users, policy }: ReadModels, owner: string | null): string[] {
   return [...users.domains()]
     .filter(({ organisation }) =>
       owner === null ? policy.get(organisation).published === null : organisation === owner,
@@ -196,22 +198,55 @@ function listSampleRecipients({ certificates, partnerKeys, keyAssignments }: Rea
 }
 
 /**
- * Checks whether the gateway's own portal or webmail server can answer a recipient's browser. Null if it can, or if
+ * Checks whether the gateway's own portal or webmail server can answer a recipient's browser. Empty if it can, or if
  * the site may be served by another machine or through a proxy.
  */
-function findServerProblem(deps: ServerDeps, site: Site, host: string): ServerProblem | null {
+function findServerProblems(
+  deps: ServerDeps,
+  site: Site,
+  url: string | null,
+  webmailUrl: string | null,
+): ServerProblem[] {
   const { models, settings } = deps;
   const listener = settings[site];
   // In a cluster, another gateway may run the portal.
-  if (!listener) return site === 'portal' && models.gateways.members.length < 2 ? 'off' : null;
+  if (!listener) return site === 'portal' && models.gateways.members.length < 2 ? ['off'] : [];
   if (site === 'webmail' && (settings.webmail?.builtIn === false || hasSeparateWebmailServer(deps)))
-    return null;
-  const { address, behindTls, trustedProxies, proxyProtocol = [], tlsCertificate } = listener;
-  if (behindTls || trustedProxies.length > 0) return null;
-  if (isLoopback(address) && proxyProtocol.length === 0) return 'loopback';
+    return [];
+  const { address, port, behindTls, trustedProxies, proxyProtocol = [], tlsCertificate } = listener;
+  if (behindTls || trustedProxies.length > 0) return [];
+  const isDirect = proxyProtocol.length === 0;
+  const link = URL.parse(url ?? '');
+  const linkPort = link?.protocol === 'https:' ? Number(link.port || HTTPS_PORT) : port;
+  // A load balancer that passes TLS through sees only the host and the port too.
+  const isWebmailUrl =
+    site === 'portal' && link !== null && link.origin === URL.parse(webmailUrl ?? '')?.origin;
+  const leadsToOtherServer = (): boolean =>
+    linkPort !== port &&
+    listOpenPorts(settings).some(
+      (other) => other.port === linkPort && addressesOverlap(other.address, address),
+    );
+  const certificateProblem = findCertificateProblem(models, site, link?.hostname ?? null, tlsCertificate);
+  const problems: ServerProblem[] = [];
+  if (isDirect && isLoopback(address)) problems.push('loopback');
+  if (isWebmailUrl) problems.push('webmailUrl');
+  if (certificateProblem && certificateProblem !== 'untrusted') problems.push(certificateProblem);
+  if (isDirect && !isWebmailUrl && leadsToOtherServer()) problems.push('otherPort');
+  if (certificateProblem === 'untrusted') problems.push(certificateProblem);
+  return problems;
+}
+
+/** `host` is null while the site has no URL. */
+function findCertificateProblem(
+  models: ReadModels,
+  site: Site,
+  host: string | null,
+  tlsCertificate: string | undefined,
+): ServerProblem | null {
   const sharedChain = (server: string) => models.sharedCertificates.get(server).certificate?.chain;
   const shared = sharedChain(site);
   if (tlsCertificate === undefined && shared === undefined) return 'noCertificate';
+  if (host === null) return null;
   let presented: string | undefined;
   try {
     presented = [sharedChain(hostKey(site, host)), tlsCertificate && readPemFile(tlsCertificate), shared]
@@ -227,16 +262,25 @@ function findServerProblem(deps: ServerDeps, site: Site, host: string): ServerPr
 /** Whether mail clients can reach the add-in, and at which URL. */
 export function checkAddIn(deps: ServerDeps): NonNullable<ConfigurationFacts['addIn']> {
   const url = getAddInUrl(deps.models, deps.settings);
-  return { url, problem: findAddInProblem(deps, url) };
+  return { url, problems: findAddInProblems(deps, url) };
 }
 
-function findAddInProblem(deps: ServerDeps, url: string | null): AddInProblem | null {
-  const serverProblem = findServerProblem(deps, 'portal', URL.parse(url ?? '')?.hostname ?? '');
-  if (serverProblem === 'off') return 'off';
-  if (url === null) return 'noUrl';
-  if (!isAddInSupported(deps.models)) return 'logFormat';
-  if (deps.settings.tryOut) return null; // The mail client runs on the same machine.
-  return findLinkProblem(url) === 'loopback' ? 'loopbackUrl' : serverProblem;
+function findAddInProblems(deps: ServerDeps, url: string | null): AddInAccessProblem[] {
+  const { models, settings } = deps;
+  const isLocal = url !== null && findLinkProblem(url) === 'loopback';
+  const serverProblems = findServerProblems(deps, 'portal', isLocal ? null : url, models.webmail.policy.url);
+  const isOff = serverProblems.includes('off');
+  const problems: AddInAccessProblem[] = isOff ? ['off'] : [];
+  if (settings.tryOut) {
+    // The mail client runs on the same machine, where the portal needs neither a URL nor a certificate.
+    if (url === null && !isOff) problems.push('noUrl');
+  } else {
+    if (url === null) problems.push('noUrl');
+    if (isLocal) problems.push('loopbackUrl');
+    if (!isOff) problems.push(...serverProblems);
+    else if (!models.sharedCertificates.get('portal').certificate) problems.push('noCertificate');
+  }
+  return isAddInSupported(models) ? problems : [...problems, 'logFormat'];
 }
 
 function hasSeparateWebmailServer({ models, settings }: ServerDeps): boolean {

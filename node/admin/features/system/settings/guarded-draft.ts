@@ -16,6 +16,7 @@ import {
   settingsFilePath,
 } from '#node/platform/config/edit-settings.ts';
 import { isPlainObject, withEntry } from '#node/platform/config/entry-paths.ts';
+import { findPortClashes } from '#node/platform/config/listening-ports.ts';
 import { parseSettingsText } from '#node/platform/config/load-settings.ts';
 import { mergeShared, passwordTarget } from '#node/platform/config/merge-shared.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
@@ -113,6 +114,12 @@ export function createGuardedDraft(
     for (const part of TLS_SECTIONS) loadConfiguredCertificate(draft.settings, part);
     return draft;
   });
+}
+
+/** Throws AdminRefusal if the draft gives two listeners the same port, unless the gateway already runs that way. */
+export function rejectPortClashes(running: Settings, { settings }: SettingsDraft): void {
+  const [clash] = addedItems(findPortClashes(running), findPortClashes(settings));
+  if (clash) throw new AdminRefusal('not-allowed', quotedText(`${clash.path.join('.')}: ${clash.problem}.`));
 }
 
 /** A gateway may give a shared listener without an address any address of its own. */

@@ -21,6 +21,7 @@ import { loadState } from '#node/storage/ledger/execute.ts';
 import { hashVersion, type SettingsApplier } from './apply-settings.ts';
 import type { ClusterSettings } from './cluster-settings.ts';
 import { findOverrides } from './compare-gateways.ts';
+import { rejectPortClashes } from './guarded-draft.ts';
 import { effectiveValue } from './host-parts.ts';
 import { type ChangePlan, defaultScope, isMember, planChange, type RequestedChange } from './plan-change.ts';
 import { listSettingsEntries, withoutPasswords } from './settings-entries.ts';
@@ -77,8 +78,11 @@ export function settingsService(
   const { settings, ledger } = deps;
   const { follower } = cluster;
 
-  const buildPlan = async (changes: readonly RequestedChange[]): Promise<ChangePlan> =>
-    planChange(settings, await follower.current().catch(throwRefusal), changes);
+  async function buildPlan(changes: readonly RequestedChange[]): Promise<ChangePlan> {
+    const plan = planChange(settings, await follower.current().catch(throwRefusal), changes);
+    rejectPortClashes(settings, plan.draft);
+    return plan;
+  }
 
   async function loadOverrides({ requested }: ChangePlan): Promise<OverriddenSetting[]> {
     return requested.length === 0

@@ -1,9 +1,8 @@
 /** Finds the planned ports that cannot be opened, and those that a firewall or a proxy must forward. */
 
-import { isIP } from 'node:net';
 import type { Answers } from '#domain/admin/setup/first-run.ts';
+import { findPortClashes } from '#node/platform/config/listening-ports.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { isWildcard } from '#node/platform/config/wildcard-address.ts';
 import { checkPort } from './check-answers.ts';
 import { HTTP_PORT, HTTPS_PORT, type Ports, SMTP_PORT } from './default-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
@@ -14,25 +13,11 @@ export async function findBlockedPorts(running: Settings, next: Settings): Promi
     next.web.crl,
     next.webmail?.builtIn ? next.webmail : undefined,
   ].filter((listener) => listener !== undefined);
-  const allListeners = [...listeners, next.web];
-  const clash = allListeners.find((listener, i) =>
-    allListeners.slice(0, i).some((other) => overlaps(listener, other)),
-  );
+  const [clash] = findPortClashes(next);
   if (clash) return [createFinding('port-twice', String(clash.port))];
   const findings = await Promise.all(listeners.map(({ address, port }) => checkPort(running, address, port)));
   return findings.filter(({ tone }) => tone === 'bad');
 }
-
-interface Listener {
-  readonly address: string;
-  readonly port: number;
-}
-
-/** An IPv4 and an IPv6 listener may share a port. */
-const overlaps = (a: Listener, b: Listener): boolean =>
-  a.port === b.port &&
-  isIP(a.address) === isIP(b.address) &&
-  (a.address === b.address || isWildcard(a.address) || isWildcard(b.address));
 
 export function findForwardedPorts(
   next: Settings,

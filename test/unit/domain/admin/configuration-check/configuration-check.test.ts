@@ -28,7 +28,7 @@ const WORKING: ConfigurationFacts = {
   hasVisitorPages: false,
   demoData: [],
   unroutedDomains: [],
-  findServerProblem: () => null,
+  findServerProblems: () => [],
 };
 const OUTGOING = { direction: 'outgoing' };
 const LOOPBACK = 'https://127.0.0.1:8445/';
@@ -178,7 +178,10 @@ describe('a link', () => {
     assert.deepEqual(check(WEBMAIL, loopback), [
       { code: 'link-loopback', facts: { name: LOOPBACK }, source: 'webmail' },
     ]);
-    assert.deepEqual(codes(WEBMAIL, { ...loopback, isDemo: true, findServerProblem: () => 'loopback' }), []);
+    assert.deepEqual(
+      codes(WEBMAIL, { ...loopback, isDemo: true, findServerProblems: () => ['loopback'] }),
+      [],
+    );
   });
 
   it('is checked wherever recipients get it, and nowhere else', () => {
@@ -205,8 +208,10 @@ describe('a link', () => {
 
   it('needs a server that answers it, on an intranet too', () => {
     const served = (problem: ServerProblem, webmailUrl = WORKING.webmailUrl) =>
-      codes(WEBMAIL, { webmailUrl, findServerProblem: () => problem });
+      codes(WEBMAIL, { webmailUrl, findServerProblems: () => [problem] });
     assert.deepEqual(served('loopback'), ['link-not-served loopback']);
+    assert.deepEqual(served('webmailUrl'), ['link-not-served webmailUrl']);
+    assert.deepEqual(served('otherPort'), ['link-not-public otherPort']);
     assert.deepEqual(served('untrusted'), ['link-not-public untrusted']);
     assert.deepEqual(served('untrusted', 'https://mail.lan'), ['link-not-public internal']);
     assert.deepEqual(served('noCertificate', 'https://mail.lan'), [

@@ -5,6 +5,9 @@ import { Script } from 'node:vm';
 import { fromBufferPromise } from 'yauzl';
 import { LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import { pdfPolicySchema, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
+import { webmailPolicySchema, webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
+import { ruleChoicesSchema, ruleSetFromChoices } from '#domain/policy/templates/rule-set-choices.ts';
+import { CONTENT_TEMPLATES } from '#domain/policy/templates/template-names.ts';
 import { addInService } from '#node/admin/features/mail/add-in/add-in-service.ts';
 import { publishedFindings } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
 import { perform, recordSetting } from '#node/admin/server/api/service-deps.ts';
@@ -25,11 +28,11 @@ afterEach(() => stage.stop());
 const get = (path: string) => stage.app.inject(path.startsWith('/') ? path : `/add-in/${path}`);
 const getStatus = async (domain: string) => (await stage.post('status', { domain })).json();
 
-const setPortalUrl = () =>
+const setPortalUrl = (portalUrl = PORTAL) =>
   recordSetting(
     stage.parts,
     pdfPolicySetting,
-    pdfPolicySchema.parse({ portalUrl: PORTAL, singleSignIn: false }),
+    pdfPolicySchema.parse({ portalUrl, singleSignIn: false }),
     stage.by(),
   );
 const raiseFormat = () =>
@@ -125,20 +128,83 @@ it('answers the API from any origin, also with an error', async () => {
   assert.equal((await stage.app.inject({ method: 'POST', url: '/add-in/', headers })).statusCode, 403);
 });
 
-it('names what is missing, and raises an alert while the preview is on but cannot work', async () => {
-  function check(portal?: object): [problem: string | null, hasAlert: boolean] {
-    const deps = { ...stage.parts, settings: settingsSchema.parse({ portal }) };
-    const hasAlert = publishedFindings(deps).some(({ code }) => code === 'add-in-unavailable');
-    return [addInService(deps).status().problem, hasAlert];
+it("shows the organisation's name on the download page, whatever the portal's host name", async () => {
+  await setPortalUrl('https://portal.provider.example');
+  await raiseFormat();
+  assert.match((await get('')).body, /<span class="brand">example\.org<\/span>/);
+});
+
+const publishChoices = (choices: object) =>
+  stage.publish(ruleSetFromChoices(ruleChoicesSchema.parse(choices)));
+
+function inspect(settings: object) {
+  const deps = { ...stage.parts, settings: settingsSchema.parse(settings) };
+  const hasAlert = publishedFindings(deps).some(({ code }) => code === 'add-in-unavailable');
+  return { ...addInService(deps).status(), hasAlert };
+}
+
+it('names all that is missing, and raises an alert while the preview is on but cannot work', async () => {
+  function check(portal?: object): [problems: string, hasAlert: boolean] {
+    const { problems, hasAlert } = inspect({ portal });
+    return [problems.filter((problem) => problem !== 'noRule').join(' '), hasAlert];
   }
   const behindProxy = { behindTls: true };
-  assert.deepEqual(check(), ['off', false]);
-  assert.deepEqual(check(behindProxy), ['noUrl', false]);
+  assert.deepEqual(check(), ['off noUrl noCertificate logFormat', false]);
+  assert.deepEqual(check({}), ['loopbackUrl loopback noCertificate logFormat', false]);
+  assert.deepEqual(check(behindProxy), ['noUrl logFormat', false]);
   await setPortalUrl();
   assert.deepEqual(check(behindProxy), ['logFormat', false]);
   await stage.setPreview(true);
   await raiseFormat();
-  assert.deepEqual(check(), ['off', true]);
+  assert.deepEqual(check(), ['off noCertificate', true]);
   assert.deepEqual(check({ address: '0.0.0.0' }), ['noCertificate', true]);
-  assert.deepEqual(check(behindProxy), [null, false]);
+  assert.deepEqual(check(behindProxy), ['', false]);
+  assert.equal(inspect({ portal: behindProxy }).downloads?.page, BASE);
+});
+
+it('asks for nothing but a port in demo mode', async () => {
+  await publishChoices({});
+  await raiseFormat();
+  const { problems, suggestion } = inspect({ tryOut: true });
+  assert.deepEqual([problems, suggestion.portal], [['off'], '{port: 8443}']);
+  assert.deepEqual(inspect({ tryOut: true, portal: { port: 8443 } }).problems, []);
+});
+
+it('notices a URL that leads to webmail, unless a proxy may route it', async () => {
+  await publishChoices({});
+  await raiseFormat();
+  const url = 'https://secure.example.org/';
+  await recordSetting(stage.parts, webmailPolicySetting, webmailPolicySchema.parse({ url }), stage.by());
+  const webmail = { builtIn: true, address: '0.0.0.0', port: 443 };
+  const check = (portal: object = {}) => inspect({ webmail, portal: { address: '0.0.0.0', ...portal } });
+
+  await setPortalUrl('https://secure.example.org');
+  assert.deepEqual([check().problems, check().downloads], [['webmailUrl', 'noCertificate'], null]);
+  assert.deepEqual(check({ behindTls: true }).problems, []);
+  assert.equal(check().suggestion.url, 'https://secure.example.org:8443');
+  await setPortalUrl(check().suggestion.url);
+  assert.deepEqual(check().problems, ['noCertificate']);
+
+  await setPortalUrl('https://portal.example.org');
+  assert.deepEqual(check().problems, ['noCertificate', 'otherPort']);
+  assert.deepEqual(check({ proxyProtocol: ['192.0.2.1'] }).problems, ['noCertificate']);
+  assert.deepEqual(inspect({ portal: { address: '0.0.0.0' } }).problems, ['noCertificate']);
+  const withPortTaken = inspect({ webmail: { ...webmail, port: 8443 } });
+  assert.equal(withPortTaken.suggestion.portal, '{address: 0.0.0.0, port: 8444}');
+});
+
+it('notices rules that would make the button bounce messages', async () => {
+  const lacksRule = () => inspect({}).problems.includes('noRule');
+  for (const [choices, expected] of [
+    [{}, false],
+    [{ withoutKey: 'bounce' }, false],
+    [{ keyword: false, always: true }, false],
+    [{ keyword: false }, true],
+    [{ keyword: false, otherMail: 'encrypt-if-possible' }, true],
+    [{ keyword: false, content: CONTENT_TEMPLATES }, true],
+    [{ keyword: false, senders: ['*@example.org'] }, false],
+  ] as const) {
+    await publishChoices(choices);
+    assert.equal(lacksRule(), expected, JSON.stringify(choices));
+  }
 });

@@ -63,6 +63,14 @@ async function synchronise(set: ListEntry[], gone: string[] = []): Promise<void>
 }
 
 describe('a code', () => {
+  it('looks like the other notices to users, with a sender name and without a salutation', async () => {
+    await post('code', { address: alice });
+    await stage.awaitCode(alice);
+    const { text = '' } = stage.delivered[0] ?? {};
+    assert.match(text, /^From: "?Email encryption"? </m);
+    assert.doesNotMatch(text, /Dear /);
+  });
+
   it("goes to the internal mail server in the user's language, and works once", async () => {
     await enrol();
     assert.equal(await post('code', { address: 'Alice@Example.org' }), '202');
