@@ -128,4 +128,16 @@ describe('the system pages', () => {
     await press('Keep change');
     await page.getByText('The last change was confirmed').waitFor();
   });
+
+  it('list all that the mail add-in needs, and link to where it is set', async () => {
+    await page
+      .getByRole('link', { name: 'Mail add-in' })
+      .or(page.getByRole('tab', { name: 'Mail add-in' }))
+      .click();
+    await page.getByText('The portal has no URL').waitFor();
+    await page.getByRole('switch', { name: /Preview in the mail add-in/ }).waitFor({ state: 'attached' });
+    await stage.check('add-in');
+    await page.getByRole('link', { name: 'Edit the setting' }).click();
+    await page.getByRole('dialog', { name: /PDF reply portal/ }).waitFor();
+  });
 });
