@@ -501,5 +501,14 @@ var SealgateAddIn = (() => {
     return translate(`warning.${kind}`, { list });
   }
 
-  return { HEADER, normalizeHeader, isButton, mergeHeaders, settleWithin, createSession, translator, describeWarning };
+  return {
+    HEADER,
+    normalizeHeader,
+    isButton,
+    mergeHeaders,
+    settleWithin,
+    createSession,
+    translator,
+    describeWarning,
+  };
 })();

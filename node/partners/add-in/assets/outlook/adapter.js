@@ -151,8 +151,8 @@ var SealgateOutlookAdapter = (() => {
       const draft = lastRead
         .then(() => Promise.all(['to', 'cc', 'bcc'].map(read)))
         .then((recipients) =>
-          Promise.all([read('from'), read('subject'), isReplyOrForward(), isMeetingMessage()]).then(([from, subject, reply, isInvitation]) =>
-            toDraft(from, recipients, subject, reply, isInvitation)
+          Promise.all([read('from'), read('subject'), isReplyOrForward(), isMeetingMessage()]).then(
+            ([from, subject, reply, isInvitation]) => toDraft(from, recipients, subject, reply, isInvitation)
           )
         );
       lastRead = draft.catch(() => {});
@@ -160,7 +160,9 @@ var SealgateOutlookAdapter = (() => {
     }
 
     const readHeader = () =>
-      call(item.internetHeaders, 'getAsync', [HEADER]).then((headers) => SealgateAddIn.normalizeHeader((headers || {})[HEADER]));
+      call(item.internetHeaders, 'getAsync', [HEADER]).then((headers) =>
+        SealgateAddIn.normalizeHeader((headers || {})[HEADER])
+      );
 
     /** Some versions of Outlook cannot remove a header, and others cannot set it again afterwards. */
     const setHeader = (value) => call(item.internetHeaders, 'setAsync', { [HEADER]: value || 'no' });

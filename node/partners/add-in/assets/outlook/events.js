@@ -71,14 +71,15 @@
       reasons.splice(reasons.indexOf(unconfirmed), 1);
       if (!SealgateAddIn.isButton(header)) reasons.unshift(translate('outlook.notSet'));
     };
-    return SealgateAddIn.settleWithin(session.restoration, RESTORATION_DEADLINE_MS, 'unchanged').then((outcome) =>
-      adapter
-        .isEncryptionRequested()
-        .catch(() => false)
-        .then((isRequested) => {
-          if (isRequested || outcome === 'failed') reasons.unshift(unconfirmed);
-          return isRequested && adapter.readHeader().then(confirm, () => {});
-        })
+    return SealgateAddIn.settleWithin(session.restoration, RESTORATION_DEADLINE_MS, 'unchanged').then(
+      (outcome) =>
+        adapter
+          .isEncryptionRequested()
+          .catch(() => false)
+          .then((isRequested) => {
+            if (isRequested || outcome === 'failed') reasons.unshift(unconfirmed);
+            return isRequested && adapter.readHeader().then(confirm, () => {});
+          })
     );
   }
 
