@@ -118,11 +118,12 @@ export function store(folderName, text) {
   return folder.getUriForMsg(folder.QueryInterface(Ci.nsIMsgLocalMailFolder).addMessage(text));
 }
 
-export function reopen(uri, type) {
+export function reopen(uris, type) {
+  const messages = [uris].flat();
   const main = Services.wm.getMostRecentWindow('mail:3pane');
-  const { folder } = main.messenger.msgHdrFromURI(uri);
+  const { folder } = main.messenger.msgHdrFromURI(messages[0]);
   return track(() =>
-    main.ComposeMessage(Ci.nsIMsgCompType[type], Ci.nsIMsgCompFormat.Default, folder, [uri]),
+    main.ComposeMessage(Ci.nsIMsgCompType[type], Ci.nsIMsgCompFormat.Default, folder, messages),
   );
 }
 

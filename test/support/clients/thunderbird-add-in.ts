@@ -59,8 +59,8 @@ export interface ThunderbirdAddIn {
   /** Puts a message into a local folder, and returns its URI. */
   store(folder: 'Received' | 'Drafts', message: string): Promise<string>;
   reopen(
-    uri: string,
-    as: 'Draft' | 'Template' | 'EditAsNew' | 'Reply' | 'ForwardInline',
+    uri: string | string[],
+    as: 'Draft' | 'Template' | 'EditAsNew' | 'Reply' | 'ForwardInline' | 'ForwardAsAttachment',
   ): Promise<ComposeWindow>;
   installExtension(xpi: Buffer): Promise<void>;
   uninstallExtension(id: string): Promise<void>;

@@ -208,6 +208,19 @@ describe('a saved message', () => {
     assert.equal(await readHeader(await addIn.reopen(uri, 'Draft')), 'yes');
   });
 
+  it('keeps the button of a draft without To, beside a similar one', async () => {
+    await addIn.store('Drafts', message(ALICE, SAM, 'Copied'));
+    const marked = message(ALICE, SAM, 'Copied', `${HEADER}: yes`).replace('To:', 'Cc:');
+    assert.equal(await readHeader(await addIn.reopen(await addIn.store('Drafts', marked), 'Draft')), 'yes');
+  });
+
+  it('takes the button from any of the messages that it forwards as attachments', async () => {
+    const plain = await addIn.store('Received', message(SAM, ALICE, 'First'));
+    const marked = await addIn.store('Received', message(SAM, ALICE, 'Second', `${HEADER}: yes`));
+    assert.equal(await readHeader(await addIn.reopen([plain], 'ForwardAsAttachment')), undefined);
+    assert.equal(await readHeader(await addIn.reopen([plain, marked], 'ForwardAsAttachment')), 'yes');
+  });
+
   it('takes the button from the message that it answers, but not from another draft', async () => {
     await addIn.store('Drafts', message(ALICE, TOM, 'Re: Marked', `${HEADER}: yes`));
     const marked = await addIn.store('Received', message(SAM, ALICE, 'Other', `${HEADER}: yes`));

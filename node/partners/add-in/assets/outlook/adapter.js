@@ -14,7 +14,9 @@ var SealgateOutlookAdapter = (() => {
   const RESTORED_KEY = 'header-restored';
   const RECORD_PROPERTY = 'request';
   /** Outlook on Mac needs the network for custom properties. */
-  const RECORD_TIMEOUT_MS = 1000;
+  const RECORD_TIMEOUT_MS = 3000;
+  /** Recording a preview's header must leave time for the rest of the send check. */
+  const PREVIEW_RECORD_TIMEOUT_MS = 1000;
   /** Excludes X.500 addresses, which start with a slash. */
   const SMTP_ADDRESS = /^[^\s@/][^\s@]*@[^\s@]+$/;
 
@@ -176,12 +178,12 @@ var SealgateOutlookAdapter = (() => {
      * Classic Outlook and Outlook on the web do not share a draft's headers. So the header is also recorded in the draft's
      * custom properties, which stay in the sender's mailbox. Never rejects.
      */
-    function recordHeader(header) {
+    function recordHeader(header, timeoutMs) {
       const saved = loadProperties().then(([properties, composeType]) => {
         properties.set(RECORD_PROPERTY, JSON.stringify({ header, composeType }));
         return call(properties, 'saveAsync');
       });
-      return SealgateAddIn.settleWithin(saved, RECORD_TIMEOUT_MS, null);
+      return SealgateAddIn.settleWithin(saved, timeoutMs, null);
     }
 
     /** Resolves with null if there is none, and with undefined if Outlook cannot say. */
@@ -199,7 +201,7 @@ var SealgateOutlookAdapter = (() => {
       return draftState
         .set(REQUESTED_KEY, isOn)
         .then(() => draftState.set(RESTORED_KEY, true))
-        .then(() => recordHeader((isOn && BUTTON_VALUE) || null));
+        .then(() => recordHeader((isOn && BUTTON_VALUE) || null, RECORD_TIMEOUT_MS));
     }
 
     /**
@@ -212,7 +214,7 @@ var SealgateOutlookAdapter = (() => {
         .then((isOverwritten) => {
           if (isOverwritten) return setHeader(BUTTON_VALUE);
           // A record that has not been read yet may hold the button.
-          return draftState.get(RESTORED_KEY).then((isRestored) => isRestored && recordHeader(value));
+          return draftState.get(RESTORED_KEY).then((isRestored) => isRestored && recordHeader(value, PREVIEW_RECORD_TIMEOUT_MS));
         });
     }
 

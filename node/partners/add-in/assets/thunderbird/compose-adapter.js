@@ -42,7 +42,7 @@ globalThis.SealgateCompose = (() => {
     let lastStep = restored;
 
     async function restoreHeader() {
-      const saved = await SealgateSavedMessage.read(await messenger.compose.getComposeDetails(tabId));
+      const saved = await SealgateSavedMessage.read(tabId);
       hasReferences = saved.hasReferences;
       requiredHeader = saved.header;
       if (saved.header === null) return;

@@ -1,6 +1,8 @@
 /** Thunderbird saves the header with a message, but drops it when it opens that message for editing or quoting. This finds it again. */
 globalThis.SealgateSavedMessage = (() => {
   const HEADER_NAME = SealgateAddIn.HEADER.toLowerCase();
+  const HEADER_FIELD = new RegExp(`^${HEADER_NAME}:\\s*(.*)`, 'im');
+  const HEADER_BYTES_MAX = 256 * 1024;
   const TIMEOUT_MS = 15_000;
   const UNMARKED = { header: null, hasReferences: false };
   /** If the saved message cannot be read, the button may have been on. */
@@ -10,11 +12,11 @@ globalThis.SealgateSavedMessage = (() => {
 
   /** Thunderbird lists a message without its "Re:", and folding can change white space. */
   const subjectKey = (subject) => subject.replace(/\s/g, '').replace(/^(?:re(?:\[\d+\])?:)+/i, '');
-  const addressesKey = (entries) =>
-    entries
-      .map((entry) => SealgateRecipients.parseMailbox(entry).address.toLowerCase())
-      .sort()
-      .join();
+  /** Without To, Thunderbird lists the Cc addresses twice. */
+  function addressesKey(entries) {
+    const addresses = entries.map((entry) => SealgateRecipients.parseMailbox(entry).address.toLowerCase());
+    return [...new Set(addresses)].sort().join();
+  }
 
   async function listDrafts() {
     const drafts = [];
@@ -48,8 +50,19 @@ globalThis.SealgateSavedMessage = (() => {
     return [...related, ...drafts.map(({ id }) => id)];
   }
 
+  /** Of several messages that are forwarded as attachments, `relatedMessageId` names only the first. */
+  async function hasMarkedAttachment(tabId) {
+    for (const { id, name } of await messenger.compose.listAttachments(tabId)) {
+      if (!/\.eml$/i.test(name)) continue;
+      const file = await messenger.compose.getAttachmentFile(id);
+      const [header] = (await file.slice(0, HEADER_BYTES_MAX).text()).split(/\r?\n\r?\n/, 1);
+      if (SealgateAddIn.isButton(SealgateAddIn.normalizeHeader(HEADER_FIELD.exec(header)?.[1]))) return true;
+    }
+    return false;
+  }
+
   /** Keeps the promises of every candidate. Anything but a draft takes only the button from its original. */
-  async function readCandidates(details) {
+  async function readCandidates(tabId, details) {
     const saved = { ...UNMARKED };
     const recipients = await SealgateRecipients.resolve(details);
     for (const id of await findCandidates(details)) {
@@ -59,18 +72,20 @@ globalThis.SealgateSavedMessage = (() => {
       if (header === null || (details.type !== 'draft' && !SealgateAddIn.isButton(header))) continue;
       saved.header = SealgateAddIn.mergeHeaders(saved.header, header, recipients);
     }
+    if (details.type === 'forward' && (await hasMarkedAttachment(tabId).catch(() => false))) saved.header = 'yes';
     return saved;
   }
 
   /**
-   * @param {object} details Those of a compose window that has just opened.
-   * @returns {Promise<{ header: string | null, hasReferences: boolean }>} Never rejects.
+   * @param {number} tabId A compose window that has just opened.
+   * @returns {Promise<{ header: string | null, hasReferences: boolean }>} Rejects only if the window has closed.
    */
-  async function read(details) {
+  async function read(tabId) {
+    const details = await messenger.compose.getComposeDetails(tabId);
     if (details.type !== 'draft' && !details.relatedMessageId) return UNMARKED;
     // Few of the messages that one answers or forwards have the header.
     const fallback = ['draft', 'new'].includes(details.type) ? UNREADABLE : UNMARKED;
-    return SealgateAddIn.settleWithin(readCandidates(details), TIMEOUT_MS, fallback);
+    return SealgateAddIn.settleWithin(readCandidates(tabId, details), TIMEOUT_MS, fallback);
   }
 
   return { read };

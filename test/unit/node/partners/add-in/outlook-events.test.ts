@@ -448,6 +448,19 @@ describe('a draft that is reopened in another Outlook', () => {
     assert.equal(header(), 'yes');
   });
 
+  it('gets its header back if the custom properties take seconds to load', async (t) => {
+    const { draft, click, run, header } = compose(PLAIN);
+    await click();
+    reopen(draft);
+    const delays = [2500];
+    const slowOnce = (call: string) =>
+      call === 'loadCustomPropertiesAsync' && delays.length > 0
+        ? new Promise<void>((resolve) => setTimeout(resolve, delays.pop()))
+        : undefined;
+    await completesInTime(t, () => run('onSend', slowOnce));
+    assert.equal(header(), 'yes');
+  });
+
   it('is still checked if the custom properties do not load', async (t) => {
     const { outlook, send } = composeSignedIn(BOUNCING);
     outlook.hanging = ['loadCustomPropertiesAsync'];
