@@ -135,10 +135,13 @@ function findEncryptionDemand(
   const demand = session.zone === 'inside' ? parseEncryptionDemand(entity.header) : undefined;
   if (!demand) return undefined;
   const recipients = new Set(envelope.recipients.map(({ address }) => addressKey(address)));
+  const withoutReports = envelope.recipients.filter(({ notify }) => notify?.includes('NEVER'));
   return {
     isCommand: demand.isCommand && acceptsCommands,
     exceptions: recipients.intersection(demand.exceptions),
-    visibleRecipients: recipients.intersection(visibleRecipients),
+    addedByServer: new Set(withoutReports.map(({ address }) => addressKey(address))).difference(
+      visibleRecipients,
+    ),
   };
 }
 

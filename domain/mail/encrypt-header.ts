@@ -43,9 +43,7 @@ export function formatPreviewedValue(exceptions: readonly string[]): string {
 }
 
 /** Undefined if the message makes no demand. Of several fields, each can only add to the demand. */
-export function parseEncryptionDemand(
-  header: Header,
-): Omit<EncryptionDemand, 'visibleRecipients'> | undefined {
+export function parseEncryptionDemand(header: Header): Omit<EncryptionDemand, 'addedByServer'> | undefined {
   const values = fieldsNamed(header, ENCRYPT_HEADER.toLowerCase())
     .map(({ value }) => decodeEncodedWords(value).trim())
     .filter((value) => value.toLowerCase() !== 'no');

@@ -102,8 +102,8 @@ export interface EncryptionDemand {
   readonly isCommand: boolean;
   /** The address keys of the recipients who may get the message unencrypted. */
   readonly exceptions: ReadonlySet<string>;
-  /** The address keys of the recipients who are in To or Cc. */
-  readonly visibleRecipients: ReadonlySet<string>;
+  /** The address keys of the recipients whom the mail server has added, as Postfix does for `always_bcc`. */
+  readonly addedByServer: ReadonlySet<string>;
 }
 
 /** Facts about the message. `header` returns the decoded values of a field, in order. */

@@ -27,12 +27,11 @@ export function planWithEncryptionDemand(
   const { encryptionDemand: demand } = mail;
   if (!demand || mail.isEncrypted || recipient.isOurs) return plan;
   if (demand.exceptions.has(addressKey(recipient.address))) return plan;
-  // The mail server adds its archive to the envelope only.
-  const isHidden = !demand.visibleRecipients.has(addressKey(recipient.address));
+  const mayBeArchive = demand.addedByServer.has(addressKey(recipient.address));
   const breaksPromise = (candidate: RecipientPlan): boolean =>
     listRecipientCopies(candidate, mail, factsByAddress).some(
       ({ protection, isJournal }) =>
-        protectionLevel(protection) === PROTECTION_LEVEL.unencrypted && !(isJournal && isHidden),
+        protectionLevel(protection) === PROTECTION_LEVEL.unencrypted && !(isJournal && mayBeArchive),
     );
   if (!breaksPromise(plan))
     return demand.isCommand ? { ...plan, reasons: [...plan.reasons, reason('step.demand.button')] } : plan;
@@ -60,7 +59,7 @@ function listRecipientCopies(
   factsByAddress?: ReadonlyMap<string, RecipientFacts>,
 ): Copy[] {
   const ownCopies = copies.filter(({ deliverTo }) => addressKey(deliverTo) === addressKey(recipient));
-  if (ownCopies.length > 0 || end.kind !== 'delivered') return ownCopies;
+  if (ownCopies.length > 0 || end.kind === 'hold') return ownCopies;
   const isInternal = (address: string): boolean =>
     factsByAddress?.get(address)?.isOurs ??
     (author !== null && getDomain(addressKey(address)) === getDomain(addressKey(author)));

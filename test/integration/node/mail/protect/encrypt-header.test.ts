@@ -103,14 +103,22 @@ describe('the Encrypt button', () => {
       passes: [{ deliverTo: archive, actions: [{ do: 'nothing' }] }],
     };
     await stage.publish({ commands: COMMANDS, rules: [journal, ON_REQUEST, REST] });
-    assert.deepEqual(await outcomes(message('yes'), [bob, archive]), ['encrypted', 'plain']);
+    const recipients = [{ address: bob }, { address: archive, notify: ['NEVER'] }];
+    const alwaysBcc = { envelope: { sender: alice, recipients, dsn: {} } };
+    assert.deepEqual(await outcomes(message('yes'), [bob, archive], alice, 'inside', alwaysBcc), [
+      'encrypted',
+      'plain',
+    ]);
+    assert.deepEqual(await outcomes(message('yes'), [archive]), ['encryption-unavailable']);
     const addressed = message('yes', 'Offer', `Cc: ${archive}\n`);
-    assert.deepEqual(await outcomes(addressed, [archive]), ['encryption-unavailable']);
+    assert.deepEqual(await outcomes(addressed, [archive], alice, 'inside', alwaysBcc), [
+      'encryption-unavailable',
+    ]);
   });
 
   it('follows a rule that redirects the message, unless it stays inside', async () => {
-    async function listReaders(pass: object, recipient = carol): Promise<string[]> {
-      const redirect = { name: 'Redirect', when: { recipient: '*@partner.example' }, passes: [pass] };
+    async function listReaders(pass: object | object[], recipient = carol): Promise<string[]> {
+      const redirect = { name: 'Redirect', when: { recipient: '*@partner.example' }, passes: [pass].flat() };
       await stage.publish({ commands: COMMANDS, rules: [redirect, ON_REQUEST, REST] });
       const { mails } = await stage.send(message('yes'), [recipient]);
       return mails.filter(({ octets }) => octets.includes(SECRET)).map(({ to }) => to);
@@ -120,6 +128,8 @@ describe('the Encrypt button', () => {
     });
     assert.deepEqual(await listReaders({ deliverTo: 'carol@new.example', actions: [{ do: 'nothing' }] }), []);
     assert.deepEqual(await listReaders(forward('carol@new.example')), []);
+    const diverted = { deliverTo: 'carol@new.example', actions: [{ do: 'nothing' }] };
+    assert.deepEqual(await listReaders([diverted, { actions: [{ do: 'delete' }] }]), []);
     assert.deepEqual(
       await listReaders({ deliverTo: carol, actions: [{ do: 'sign' }] }, 'Carol@partner.example'),
       [],
