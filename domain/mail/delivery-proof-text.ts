@@ -67,7 +67,7 @@ export function summariseDelivery({ delivery }: DeliveryStatement, { format }: P
     return format(`summary.${delivery.role}`, { time: formatProofTime(delivery.acceptedAt) });
   const { storedAt, firstOpenedAt, notification } = delivery;
   if (notification && firstOpenedAt === null)
-    return format(`summary.notified.${notification.role}`, {
+    return format(storedAt === null ? 'summary.announced' : `summary.notified.${notification.role}`, {
       time: formatProofTime(notification.acceptedAt),
     });
   const time = formatProofTime(firstOpenedAt ?? storedAt!); // The schema requires one of them.
@@ -80,6 +80,7 @@ export function listNotes({ message, protection, delivery }: DeliveryStatement, 
   const linkNote = delivery.kind === 'server' ? note.linkedFiles : note.filesInWebmail;
   return [
     ...(protection.hasLinkedFiles ? [linkNote] : []),
+    ...(protection.method === 'pdf' && delivery.kind === 'webmail' ? [note.onlineCopy] : []),
     ...(protection.isEncryptedBySender ? [note.encryptedBySender] : []),
     ...(message.unlistedParts > 0 ? [format('note.unlistedParts', { count: message.unlistedParts })] : []),
   ];

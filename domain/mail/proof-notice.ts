@@ -28,7 +28,8 @@ export function proofNotice(
     }
     if (delivery.notification) {
       const { role, name, acceptedAt } = delivery.notification;
-      return t(`proof.events.notified.${role}`, { recipient, server: name, time: formatTime(acceptedAt) });
+      const key = delivery.storedAt === null ? 'announced' : (`notified.${role}` as const);
+      return t(`proof.events.${key}`, { recipient, server: name, time: formatTime(acceptedAt) });
     }
     const time = formatTime(delivery.firstOpenedAt ?? delivery.storedAt ?? '');
     return t(`proof.events.${delivery.firstOpenedAt === null ? 'stored' : 'opened'}`, { recipient, time });

@@ -1,6 +1,7 @@
 /** The email that brings proofs of delivery. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { getProofTexts, listNotes, summariseDelivery } from '#domain/mail/delivery-proof-text.ts';
 import { proofNotice } from '#domain/mail/proof-notice.ts';
 import { renderNotice } from '#domain/partners/notices/notice-body.ts';
 import { sampleStatement } from '#test/support/domain/delivery-statement.ts';
@@ -55,4 +56,23 @@ it('does not use the custom text of a read receipt', () => {
     renderNotice(notice, { ...LETTERHEAD, texts }, 'cid'),
     renderNotice(notice, LETTERHEAD, 'cid'),
   );
+});
+
+it('does not claim that a message was stored in webmail unless the gateway saw that', () => {
+  const sample = sampleStatement(0);
+  const { kind: _, ...notification } = sample.delivery;
+  const statement = {
+    ...sample,
+    delivery: { kind: 'webmail', storedAt: null, firstOpenedAt: null, notification },
+  };
+  const content = proofNotice('en', { statements: [statement], lacksTimeStamp: false, timeZone: 'UTC' });
+  for (const text of [JSON.stringify(content), summariseDelivery(statement, getProofTexts('en'))])
+    assert.match(text, /did not observe that (it|the message) was stored/);
+});
+
+it('limits the opening of a PDF to its online copy', () => {
+  const sample = sampleStatement(0);
+  const delivery = { kind: 'webmail', storedAt: null, firstOpenedAt: sample.issuedAt };
+  const statement = { ...sample, delivery, protection: { ...sample.protection, method: 'pdf' } };
+  assert.match(listNotes(statement, getProofTexts('en')).join(), /only its online copy/);
 });

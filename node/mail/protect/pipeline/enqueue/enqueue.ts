@@ -15,7 +15,7 @@ import type { RecipientFacts } from '#domain/policy/facts.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { missingKeyNotes } from '#domain/policy/planning/plan-first-decision.ts';
 import { describeReasons, type Reason, uniqueReasons } from '#domain/policy/reasons.ts';
-import { extractOnHoldParts } from '#node/cluster/shadow/protocol/progress.ts';
+import { extractOnHoldParts, parseBouncedQueueId } from '#node/cluster/shadow/protocol/progress.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { bindToTls, type QueueHeader } from '#node/storage/queue/queue-header.ts';
@@ -434,6 +434,7 @@ export function unsentCopies(
 ): OutgoingCopy[] {
   if (alreadySent.size === 0) return [...copies];
   const isSent = ({ header }: OutgoingCopy): boolean => alreadySent.has(header.queueId) && !header.tls;
+  const bouncedIds = new Set([...alreadySent].map(parseBouncedQueueId));
   const unsent = new Map<string, OutgoingCopy>();
   for (const copy of copies) {
     const { followedBy, ...withoutFollowUps } = copy;
@@ -441,11 +442,12 @@ export function unsentCopies(
     const remaining =
       unsentFollowUps.length > 0 ? { ...withoutFollowUps, followedBy: unsentFollowUps } : withoutFollowUps;
     if (isSent(copy))
-      for (const followUp of unsentFollowUps)
-        unsent.set(followUp.header.queueId, {
-          ...followUp,
-          header: { ...followUp.header, createdAtMs: Date.now() },
-        });
+      for (const followUp of unsentFollowUps) {
+        const { proof, ...withoutProof } = followUp.header;
+        const announcesBouncedCopy = proof?.mailbox && bouncedIds.has(copy.header.queueId);
+        const header = announcesBouncedCopy ? withoutProof : followUp.header;
+        unsent.set(header.queueId, { ...followUp, header: { ...header, createdAtMs: Date.now() } });
+      }
     else unsent.set(copy.header.queueId, remaining);
   }
   return [...unsent.values()];

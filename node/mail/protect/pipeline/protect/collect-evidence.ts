@@ -117,7 +117,7 @@ export function createEvidenceCollector(
         encrypt === 'webmail' || encrypt === 'pdf' || hasLinkedFiles ? listRecipients(group) : [];
       if (recipients.length === 0) return {};
       const evidence = buildEvidence(group.version, recipients, {
-        method: 'webmail',
+        method: encrypt === 'pdf' && !hasLinkedFiles ? 'pdf' : 'webmail',
         signature: null,
         hasLinkedFiles,
       });

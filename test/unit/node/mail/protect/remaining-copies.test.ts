@@ -20,6 +20,12 @@ describe('what remains to be sent of a message', () => {
   it('is only the notification if the message is already in the mailbox', () => {
     assert.deepEqual(idsOf('one', 'two', 'notice'), ['told']);
   });
+  it('requests no proof of delivery for the notification about a message that has bounced', () => {
+    const proved = { header: { queueId: 'note', proof: { mailbox: {} } } } as OutgoingCopy;
+    const hasProof = (...left: string[]): boolean =>
+      'proof' in unsentCopies([copy('one', [proved])], new Set(left))[0]!.header;
+    assert.deepEqual([hasProof('one'), hasProof('one', 'one.f1.0')], [true, false]);
+  });
   it('is never a second notification', () => {
     assert.deepEqual(idsOf('one', 'told'), ['two', 'notice']);
   });
