@@ -214,7 +214,9 @@ var SealgateOutlookAdapter = (() => {
         .then((isOverwritten) => {
           if (isOverwritten) return setHeader(BUTTON_VALUE);
           // A record that has not been read yet may hold the button.
-          return draftState.get(RESTORED_KEY).then((isRestored) => isRestored && recordHeader(value, PREVIEW_RECORD_TIMEOUT_MS));
+          return draftState
+            .get(RESTORED_KEY)
+            .then((isRestored) => isRestored && recordHeader(value, PREVIEW_RECORD_TIMEOUT_MS));
         });
     }
 

@@ -72,7 +72,8 @@ globalThis.SealgateSavedMessage = (() => {
       if (header === null || (details.type !== 'draft' && !SealgateAddIn.isButton(header))) continue;
       saved.header = SealgateAddIn.mergeHeaders(saved.header, header, recipients);
     }
-    if (details.type === 'forward' && (await hasMarkedAttachment(tabId).catch(() => false))) saved.header = 'yes';
+    if (details.type === 'forward' && (await hasMarkedAttachment(tabId).catch(() => false)))
+      saved.header = 'yes';
     return saved;
   }
 
