@@ -74,8 +74,9 @@ export interface PortClash extends ListeningPort {
 }
 
 /** Finds the listeners that need the same port as another one of this gateway. One of the two would fail to start. */
-export function findPortClashes(settings: Settings): PortClash[] {
-  const ports = listOpenPorts(settings);
+export const findPortClashes = (settings: Settings): PortClash[] => findClashesAmong(listOpenPorts(settings));
+
+export function findClashesAmong(ports: readonly ListeningPort[]): PortClash[] {
   return ports.flatMap((listener, i) => {
     const { address, port } = listener;
     const other = ports

@@ -2,7 +2,7 @@
 
 import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
 import { bracketHost } from './bracket-host.ts';
-import { findPortClashes, listListeningPorts, resolveHealthEndpoint } from './listening-ports.ts';
+import { findClashesAmong, listListeningPorts, resolveHealthEndpoint } from './listening-ports.ts';
 import { readConfigText } from './read-config-text.ts';
 import { readYaml } from './read-yaml.ts';
 import type { Settings } from './settings.ts';
@@ -36,9 +36,13 @@ export function describePortProblem(error: unknown, settings: Settings): string 
   const advice = ADVICE[code];
   const isListenError = syscall === 'listen' || syscall === 'bind'; // `bind` is reported for shared sockets (node:cluster).
   if (!isListenError || advice === undefined || port === undefined) return null;
-  const clash = code === 'EADDRINUSE' && findPortClashes(settings).find((item) => item.port === port);
-  if (clash) return `${formatSettingLocation(settings, clash.path)}: ${clash.problem}`;
   const ports = listListeningPorts({ ...settings, health: resolveHealthEndpoint(settings) });
+  // A confined process cannot look into the data directory to see whether the gateway is in a cluster.
+  const openPorts = ports.filter(
+    ({ path: [section] }) => section !== 'cluster' && (section !== 'mailboxPort' || settings.tryOut),
+  );
+  const clash = code === 'EADDRINUSE' && findClashesAmong(openPorts).find((item) => item.port === port);
+  if (clash) return `${formatSettingLocation(settings, clash.path)}: ${clash.problem}`;
   const path = ports.find((candidate) => candidate.port === port)?.path;
   return path ? `${formatSettingLocation(settings, path)}: ${bracketHost(address)}:${port} ${advice}` : null;
 }
