@@ -44,6 +44,7 @@ export const commands: Commands = {
         ],
         `Preview         ${enabled ? 'on' : 'off'}`,
         describeProblems(status),
+        downloads !== null && ['', texts.addIn.limits],
       );
     },
   }),

@@ -67,6 +67,7 @@ export function AddInPage() {
           </Notice>
         );
       })}
+      {downloads && <Notice tone="warn">{t('addIn.limits')}</Notice>}
       <Card>
         {downloads && (
           <DataList labelWidth={200}>
