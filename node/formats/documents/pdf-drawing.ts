@@ -26,8 +26,11 @@ export interface Drawing {
   /** How many numbers describe its paths. */
   pathNumbers: number;
   hasPattern: boolean;
-  /** As in the text layer of a scan. */
-  hasInvisibleText: boolean;
+  visibleGlyphs: number;
+  /** Drawn without ink, as in the text layer of a scan. */
+  invisibleGlyphs: number;
+  /** The glyphs that were drawn before a picture that fills the page. It hides them, unless it is transparent. */
+  coveredGlyphs: number;
 }
 
 interface OperatorList {
@@ -38,6 +41,8 @@ interface OperatorList {
 interface GraphicsState {
   readonly matrix: Matrix;
   readonly clip: Box;
+  readonly textMode?: number;
+  readonly fillOpacity?: number;
 }
 
 type Operators = typeof import('unpdf/pdfjs').OPS;
@@ -45,7 +50,9 @@ type Operators = typeof import('unpdf/pdfjs').OPS;
 /** In square points. No other kind of content is drawn with so large a unit. */
 const PICTURE_AREA_MIN = 25;
 const SQUARE_INCH = 72 * 72;
+const FILL_TEXT_MODE = 0;
 const INVISIBLE_TEXT_MODE = 3;
+const COVERING_SHARE_MIN = 0.9;
 
 export const area = ({ left, top, right, bottom }: Box): number =>
   Math.max(0, right - left) * Math.max(0, bottom - top);
@@ -96,13 +103,22 @@ export async function readDrawing(page: PDFPageProxy): Promise<Drawing> {
     painted: [],
     pathNumbers: 0,
     hasPattern: false,
-    hasInvisibleText: false,
+    visibleGlyphs: 0,
+    invisibleGlyphs: 0,
+    coveredGlyphs: 0,
   };
   traceOperators(await page.getOperatorList(), OPS, getPageGeometry(page), drawing, new Set());
   return drawing;
 }
 
 const unitArea = ([a, b, c, d]: Matrix): number => Math.abs(a * d - b * c);
+
+const isInvisible = ({ textMode = FILL_TEXT_MODE, fillOpacity }: GraphicsState): boolean =>
+  textMode === INVISIBLE_TEXT_MODE || (textMode === FILL_TEXT_MODE && fillOpacity === 0);
+
+/** Numbers are the distances between glyphs. */
+const countGlyphs = (items: readonly unknown[]): number =>
+  items.reduce<number>((count, item) => (typeof item === 'number' ? count : count + 1), 0);
 
 /**
  * A picture that PDF.js does not decode is left out of the list, but the transformation that stretches the unit square for it is
@@ -121,7 +137,11 @@ function traceOperators(
   let isClipping = false;
   const visibleBox = (): Box => intersect(transformBox(state.matrix, []), state.clip);
   const leaveUnitSquare = (): void => {
-    if (isUnused && unitArea(state.matrix) >= PICTURE_AREA_MIN) drawing.skipped.push(visibleBox());
+    if (isUnused && unitArea(state.matrix) >= PICTURE_AREA_MIN) {
+      const box = visibleBox();
+      drawing.skipped.push(box);
+      if (area(box) >= COVERING_SHARE_MIN * area(initial.clip)) drawing.coveredGlyphs = drawing.visibleGlyphs;
+    }
     isUnused = false;
   };
   const transform = (inner: Matrix | null): void => {
@@ -185,7 +205,10 @@ function traceOperators(
         );
         break;
       case OPS.setTextRenderingMode:
-        drawing.hasInvisibleText ||= operands[0] === INVISIBLE_TEXT_MODE;
+        state = { ...state, textMode: operands[0] };
+        break;
+      case OPS.setGState:
+        for (const [key, value] of operands[0]) if (key === 'ca') state = { ...state, fillOpacity: value };
         break;
       case OPS.paintImageXObject:
       case OPS.paintInlineImageXObject:
@@ -199,6 +222,7 @@ function traceOperators(
       case OPS.showText:
         // Text may follow a picture in the same coordinates, but is also set in units as large as an inch.
         if (unitArea(state.matrix) > 2 * SQUARE_INCH) leaveUnitSquare();
+        drawing[isInvisible(state) ? 'invisibleGlyphs' : 'visibleGlyphs'] += countGlyphs(operands[0]);
         isUnused = false;
         break;
       case OPS.shadingFill:

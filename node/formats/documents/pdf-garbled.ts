@@ -10,12 +10,19 @@ const ALPHABET_MIN = 12;
 /** The frequencies of letters mean little in a shorter text. */
 const SAMPLE_MIN = 60;
 
-// A font is judged alone if it has this much of a page, so that a readable letterhead does not hide it.
+/** Formulas, bullets and tick boxes change the font after fewer characters. */
+const PHRASE_CHARACTERS_MIN = 6;
+const PHRASE_ALPHABET_MIN = 3;
+/** An old font may have one or two among its letters, for ligatures and quotation marks. */
+const CONTROL_CHARACTERS_MIN = 3;
+
+// With this much of a page, a font is judged even if its text comes in single letters.
 const FONT_CHARACTERS_MIN = 100;
 const FONT_SHARE_MIN = 0.2;
 
 /** Without Braille and the lines and blocks of text tables. */
 const SYMBOL = /[[\p{So}\p{Co}\p{Cn}\p{Cc}]--[\u2500-\u259f\u2800-\u28ff]]/gv;
+const CONTROL_CHARACTER = /[\0-\x1f\ufffd]/g;
 const ACCENTED_LETTER = /[\u00a1-\u024f]/g;
 /** Where a font that numbers its glyphs from the space onwards has the first letters of the text. */
 const FIRST_PUNCTUATION = [...'!"#$%&\'()*'];
@@ -30,12 +37,34 @@ const MIXED_ALPHABETS_MIN = 10;
 export function isGarbled(runs: readonly TextRun[]): boolean {
   const page = joinVisible(runs);
   const fontCharactersMin = Math.max(FONT_CHARACTERS_MIN, FONT_SHARE_MIN * page.length);
-  const fonts = [...Map.groupBy(runs, ({ font }) => font).values()]
+  const runsByFont = [...Map.groupBy(runs, ({ font }) => font).values()];
+  const fonts = runsByFont
     .map(joinVisible)
     .filter(({ length }) => length >= fontCharactersMin && length < page.length)
     .filter((text) => new Set(text).size >= ALPHABET_MIN);
-  return [page, ...fonts].some(isGlyphNumbers);
+  return [page, ...fonts].some(isGlyphNumbers) || runsByFont.some(hasGarbledPhrases);
 }
+
+/** Finds a name, a number or a sentence that was filled in with a font of its own. */
+function hasGarbledPhrases(runs: readonly TextRun[]): boolean {
+  const text = runs
+    .map((run) => joinVisible([run]))
+    .filter(isPhrase)
+    .join('');
+  const controls = countCharacters(text, CONTROL_CHARACTER);
+  return (
+    (controls >= CONTROL_CHARACTERS_MIN && controls * 12 > text.length) ||
+    isNumberedByFirstUse(text) ||
+    (new Set(text).size >= ALPHABET_MIN && isGlyphNumbers(text))
+  );
+}
+
+const isPhrase = (text: string): boolean =>
+  text.length >= PHRASE_CHARACTERS_MIN && new Set(text).size >= PHRASE_ALPHABET_MIN;
+
+/** As in `!"#$"%&`. A table of characters continues without a repetition. */
+const isNumberedByFirstUse = (text: string): boolean =>
+  [...new Set(text)].join('').startsWith('!"#$%') && !text.startsWith('!"#$%&\'()*+,-./');
 
 const joinVisible = (runs: readonly TextRun[]): string =>
   runs.map(({ text }) => text.replace(/\s+/g, '')).join('');
@@ -45,7 +74,7 @@ const countCharacters = (text: string, pattern: RegExp): number =>
 
 const isGlyphNumbers = (text: string): boolean =>
   text.length >= CHARACTERS_MIN &&
-  (countCharacters(text, /[\0-\x1f\ufffd]/g) * 12 > text.length ||
+  (countCharacters(text, CONTROL_CHARACTER) * 12 > text.length ||
     countCharacters(text, /[\ue000-\uf8ff]/g) * 2 > text.length ||
     isWrittenIn(text, SYMBOL) ||
     isWrittenIn(text, ACCENTED_LETTER) ||

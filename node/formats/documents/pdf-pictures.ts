@@ -4,7 +4,7 @@
  * and one that it could not examine makes the file unreadable.
  */
 import type { PDFDocumentProxy, PDFPageProxy } from 'unpdf/pdfjs';
-import { area, getPageGeometry, readDrawing } from './pdf-drawing.ts';
+import { area, type Drawing, getPageGeometry, readDrawing } from './pdf-drawing.ts';
 import { listPictureIds } from './pdf-picture-ids.ts';
 import { measurePrint } from './pdf-print.ts';
 import { encodeRaster, listPaintedIds, paintRaster, type Raster, shrinkPhoto } from './pdf-raster.ts';
@@ -57,6 +57,8 @@ const PATH_NUMBERS_MIN_WITH_TEXT = 30_000;
 const FULL_PAGE_CHARACTERS = 1_000;
 /** Further pictures on a page are only figures. */
 const LARGEST_REGIONS = 16;
+/** There is no time to decode a watermark on every page of a long document. */
+const COVERED_PAGES_MAX = 2;
 
 /** A4 at 600 dpi. PDF.js decodes all the pictures of a page at once, so they share this. */
 const PAGE_PIXELS_MAX = 36_000_000;
@@ -84,6 +86,7 @@ export class PdfPictures {
   #storedIds: ReadonlySet<number> | undefined;
   #hasSkippedPages = false;
   #filledPages = 0;
+  #coveredPages = 0;
   /** How many pages the document needs for its bare pages to count as illustrations. */
   #pagesNeeded = 0;
 
@@ -105,7 +108,8 @@ export class PdfPictures {
       this.#hasSkippedPages = true;
       return;
     }
-    const { skipped, pathNumbers, hasPattern, hasInvisibleText } = await readDrawing(page);
+    const drawing = await readDrawing(page);
+    const { skipped, pathNumbers, hasPattern } = drawing;
     const hasTitle = runs.some(({ size }) => size >= TITLE_SIZE_MIN);
     const mayHaveOutlinedText =
       characters === 0
@@ -117,18 +121,12 @@ export class PdfPictures {
     // A strip at the edge is stationery.
     const mayHavePrint = (region: Region): boolean =>
       region.share >= SCREENSHOT_MIN || (isStrip(region) && (page.pageNumber === 1 || !region.isAtEdge));
-    const found = findRegions(skipped, runs, clip, matrix);
+    const found = this.#withoutTextLayer(findRegions(skipped, runs, clip, matrix), drawing);
     const regions = found
       .slice(0, LARGEST_REGIONS)
-      .filter(
-        (region) => (characters === 0 || mayHavePrint(region)) && !isUnderText(region, hasInvisibleText),
-      );
+      .filter((region) => (characters === 0 || mayHavePrint(region)) && !isUnderText(region));
     const figures = this.#context.hasOcr
-      ? this.#selectFigures(
-          [...found, ...findSmallRegions(skipped, runs, clip, matrix)],
-          regions,
-          hasInvisibleText,
-        )
+      ? this.#selectFigures([...found, ...findSmallRegions(skipped, runs, clip, matrix)], regions)
       : [];
     if (regions.length + figures.length === 0) return;
     if (characters === 0) this.#filledPages += 1;
@@ -152,18 +150,26 @@ export class PdfPictures {
     });
   }
 
-  /** Leaves out backgrounds, and the pieces of a scan with a text layer. */
-  #selectFigures(
-    candidates: readonly Region[],
-    regions: readonly Region[],
-    hasInvisibleText: boolean,
-  ): Region[] {
+  /**
+   * The text layer of a scan is a scanner's guess, which may have misread or skipped anything. It is searched, but does not make
+   * its picture a background. Text under a picture may also be under a transparent watermark, so only the pixels decide there.
+   */
+  #withoutTextLayer(regions: Region[], { visibleGlyphs, invisibleGlyphs, coveredGlyphs }: Drawing): Region[] {
+    const isInvisible = invisibleGlyphs > visibleGlyphs;
+    if (isInvisible && invisibleGlyphs >= SCAN_CHARACTERS)
+      return regions.map((region) => ({ ...region, textBoxes: [], characters: 0 }));
+    const isCovered = 2 * coveredGlyphs > visibleGlyphs && this.#coveredPages < COVERED_PAGES_MAX;
+    if (isCovered) this.#coveredPages += 1;
+    return isInvisible || isCovered ? regions.map((region) => ({ ...region, textBoxes: [] })) : regions;
+  }
+
+  /** Leaves out backgrounds. */
+  #selectFigures(candidates: readonly Region[], regions: readonly Region[]): Region[] {
     if (regions.some(isCertainScan)) return [];
     if (candidates.length >= REGIONS_MAX) this.#context.reportUnreadable('no-text');
     return candidates.filter((region) => {
-      const hasTextLayer = hasInvisibleText && region.textBoxes.length > 0;
-      const isBackground = region.share >= PAGE_SIZED_MIN || isUnderText(region, hasInvisibleText);
-      return !regions.includes(region) && !hasTextLayer && !isBackground;
+      const isBackground = region.share >= PAGE_SIZED_MIN || isUnderText(region);
+      return !regions.includes(region) && !isBackground;
     });
   }
 

@@ -41,9 +41,9 @@ const DENSE_PRINT_MIN = 0.25;
 const textShare = ({ box, textBoxes }: Region): number =>
   textBoxes.reduce((sum, text) => sum + area(text), 0) / area(box);
 
-/** A background, or a scan with a text layer. */
-export const isUnderText = (region: Region, hasInvisibleText: boolean): boolean =>
-  region.characters >= SCAN_CHARACTERS && (hasInvisibleText || textShare(region) >= BACKGROUND_TEXT_MIN);
+/** A background. */
+export const isUnderText = (region: Region): boolean =>
+  region.characters >= SCAN_CHARACTERS && textShare(region) >= BACKGROUND_TEXT_MIN;
 
 export const isCertainScan = ({ share, characters }: Region): boolean =>
   share >= PAGE_SIZED_MIN && characters === 0;

@@ -123,10 +123,25 @@ describe('pictures', () => {
     'scan-in-report',
     'card-after-letter',
     'photo-after-letter',
+    'text-layer',
+    'transparent-text-layer',
+    'text-layer-under-scan',
+    'text-layer-on-pasted-scan',
   ])
     it(`reports ${name}`, async () => assert.deepEqual((await read(load(name))).causes, ['no-text']));
 
-  for (const name of ['text-layer', 'cover', 'cover-beside-title', 'slides', 'letterhead', 'figures'])
+  it('searches the text layer of a scan', async () =>
+    assert.match((await read(load('text-layer'))).text, /Thank you for your order/));
+
+  for (const name of [
+    'text-on-background',
+    'watermark',
+    'cover',
+    'cover-beside-title',
+    'slides',
+    'letterhead',
+    'figures',
+  ])
     it(`does not take ${name} for a scan`, async () => assert.deepEqual((await read(load(name))).causes, []));
 
   for (const name of ['scan-with-stamp', 'scan-with-note', 'jpeg-screenshot'])
@@ -162,7 +177,8 @@ describe('pictures', () => {
     'slides-with-print': ['illustration', 'illustration'],
     'figures-in-report': Array(10).fill('figure'),
     cover: [],
-    'text-layer': [],
+    watermark: [],
+    'text-layer': ['page'],
   }))
     it(`hands over what OCR should read in ${name}`, async () =>
       assert.deepEqual(await collect(load(name)), placements));

@@ -44,9 +44,9 @@ function createMappedPdf(characters: readonly string[], otherContent = ''): stri
 }
 
 /** Numbers the glyphs of the letter in the order of their first use, as the subset of a font does. */
-function numberGlyphs(first: number, step = 1): string[] {
-  const glyphs = [...new Set(LETTER)];
-  return Array.from(LETTER, (character) => String.fromCharCode(first + step * glyphs.indexOf(character)));
+function numberGlyphs(first: number, step = 1, text = LETTER): string[] {
+  const glyphs = [...new Set(text)];
+  return Array.from(text, (character) => String.fromCharCode(first + step * glyphs.indexOf(character)));
 }
 
 describe('a font without a Unicode map', () => {
@@ -67,6 +67,25 @@ describe('a font without a Unicode map', () => {
     const pdf = createMappedPdf(numberGlyphs(0x2701), draw(LETTER) + draw(LETTER, 60, 680));
     assert.deepEqual((await read(pdf)).causes, ['no-text']);
   });
+
+  const PAGE = Array.from({ length: 12 }, (_, line) => draw(LETTER, 60, 800 - 12 * line)).join('');
+  const PHRASE = 'Mrs Lee has asthma and diabetes';
+  const toGlyphIds = (text: string): string[] =>
+    Array.from(text, (character) => String.fromCharCode(character.charCodeAt(0) - 29));
+  for (const [name, characters] of Object.entries({
+    'a number in glyph IDs': toGlyphIds('111222333'),
+    'a phrase in glyph IDs': toGlyphIds(PHRASE),
+    'a name in control characters': numberGlyphs(1, 1, 'Anna Schmidt'),
+    'a name in punctuation': numberGlyphs(0x21, 1, 'Anna Schmidt'),
+    'a phrase in dingbats': numberGlyphs(0x2701, 1, PHRASE),
+    'a phrase in private characters': numberGlyphs(0xf001, 1, PHRASE),
+  }))
+    it(`is unreadable as ${name} on a page of other text`, async () =>
+      assert.deepEqual((await read(createMappedPdf(characters, PAGE))).causes, ['no-text']));
+
+  for (const text of ['Classi\x1ccation', '★★★★☆☆', '!"#$%&\'()*+,-./0123456789', 'DE89370400440532013000'])
+    it(`is not suspected in ${JSON.stringify(text)} in a font of its own`, async () =>
+      assert.deepEqual((await read(createMappedPdf([...text], PAGE))).causes, []));
 
   it('is not suspected in a font that only has the arrows of formulas', async () => {
     const pdf = createMappedPdf([...'\uf075\uf072'.repeat(60)], draw(LETTER) + draw(LETTER, 60, 680));
