@@ -1,4 +1,4 @@
-/** P41: a preview of the mail add-in for 20 recipients with certificates, over HTTP. */
+/** P42: a preview of the mail add-in for 20 recipients with certificates, over HTTP. */
 import { ruleChoicesSchema, ruleSetFromChoices } from '#domain/policy/templates/rule-set-choices.ts';
 import { CONTENT_TEMPLATES } from '#domain/policy/templates/template-names.ts';
 import { runAddInGateway } from '#test/support/gateway/add-in.ts';
@@ -29,7 +29,7 @@ export async function bench(): Promise<BenchRow[]> {
       return performance.now() - startMs;
     });
     // The first preview also compiles the rules and validates the certificates.
-    return [figureOf('P41', 'mail add-in: preview for 20 known recipients', 'ms', durations.slice(1))];
+    return [figureOf('P42', 'mail add-in: preview for 20 known recipients', 'ms', durations.slice(1))];
   } finally {
     await gateway.remove();
   }

@@ -4,6 +4,7 @@
  */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { connect as connectTls, createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
 
 const END = Buffer.from('\r\n.\r\n');
 const NOTHING = Buffer.alloc(0);
@@ -19,7 +20,7 @@ export interface BareServer {
 }
 
 /** The reply to the final dot waits for the returned promise. */
-type Accept = (envelope: Envelope, pieces: Buffer[]) => unknown;
+type Accept = (envelope: Envelope, pieces: Buffer[], isTls: boolean) => unknown;
 
 /** The offset in `piece` after the final dot's line, or -1. `before` is the last four bytes that preceded the piece. */
 function endOfData(before: Buffer, piece: Buffer): number {
@@ -29,13 +30,18 @@ function endOfData(before: Buffer, piece: Buffer): number {
   return within === -1 ? -1 : within + END.length;
 }
 
+/** The socket stays open when the iteration ends, so that TLS can take it over. */
+const piecesFrom = (socket: Socket): AsyncIterableIterator<Buffer> =>
+  socket.iterator({ destroyOnReturn: false });
+
 function dropLast(pieces: Buffer[], bytes: number): void {
   const last = pieces.pop()!;
   if (last.length > bytes) pieces.push(last.subarray(0, -bytes));
   else if (last.length < bytes) dropLast(pieces, bytes - last.length);
 }
 
-async function serve(socket: Socket, accept: Accept): Promise<void> {
+/** Resolves with true if the client has sent STARTTLS, which the caller answers. */
+async function converse(socket: Socket, accept: Accept, offersTls: boolean): Promise<boolean> {
   let envelope = { from: '', to: [] as string[] };
   let pieces: Buffer[] | null = null;
   let partialLine = '';
@@ -50,14 +56,13 @@ async function serve(socket: Socket, accept: Accept): Promise<void> {
       before = NOTHING;
     }
     const replies: Record<string, string> = {
-      EHLO: '250-bench.example\r\n250-PIPELINING\r\n250 8BITMIME\r\n',
+      EHLO: `250-bench.example\r\n250-PIPELINING\r\n${offersTls ? '250-STARTTLS\r\n' : ''}250 8BITMIME\r\n`,
       DATA: '354 Go ahead\r\n',
       QUIT: '221 Bye\r\n',
     };
     return replies[verb] ?? '250 Ok\r\n';
   };
-  socket.write('220 bench.example ESMTP\r\n');
-  for await (let piece of socket as AsyncIterable<Buffer>) {
+  for await (let piece of piecesFrom(socket)) {
     let replies = '';
     const content = pieces as Buffer[] | null;
     if (content !== null) {
@@ -66,20 +71,33 @@ async function serve(socket: Socket, accept: Accept): Promise<void> {
       before = Buffer.concat([before, piece.subarray(-4)]).subarray(-4);
       if (end === -1) continue;
       dropLast(content, '.\r\n'.length);
-      await accept(envelope, content);
+      await accept(envelope, content, socket instanceof TLSSocket);
       pieces = null;
       piece = piece.subarray(end);
       replies = '250 Ok\r\n';
     }
     const lines = (partialLine + piece.toString('latin1')).split('\r\n');
     partialLine = lines.pop()!;
+    if (offersTls && lines[0] === 'STARTTLS') return true;
     socket.write(replies + lines.map(replyTo).join(''));
   }
+  return false;
 }
 
-export async function bareServer(accept: Accept): Promise<BareServer> {
+async function serve(socket: Socket, accept: Accept, secureContext?: SecureContext): Promise<void> {
+  socket.on('error', () => {}); // Reported by the iteration.
+  socket.write('220 bench.example ESMTP\r\n');
+  if (!(await converse(socket, accept, secureContext !== undefined))) return;
+  socket.write('220 Ready\r\n');
+  const secured = new TLSSocket(socket, { isServer: true, secureContext });
+  secured.on('error', () => {});
+  await converse(secured, accept, false);
+}
+
+/** With `secureContext`, the server offers STARTTLS and issues session tickets. */
+export async function bareServer(accept: Accept, secureContext?: SecureContext): Promise<BareServer> {
   const server = createServer({ noDelay: true }, (socket) => {
-    serve(socket, accept).catch((error: NodeJS.ErrnoException) => {
+    serve(socket, accept, secureContext).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ECONNRESET' && error.code !== 'EPIPE') throw error;
     });
   });
@@ -93,23 +111,66 @@ export interface BareConnection {
   close(): void;
 }
 
-export async function bareConnection(port: number): Promise<BareConnection> {
-  const socket = connect({ port, host: '127.0.0.1', noDelay: true }).setEncoding('latin1');
-  const input = socket[Symbol.asyncIterator]() as AsyncIterator<string>;
+/** A client's side of STARTTLS. Like Debian's Postfix, it accepts any certificate and offers each server its latest session. */
+export class TlsClient {
+  readonly #secureContext = createSecureContext({ ca: [] });
+  readonly #sessions = new Map<number, Buffer>();
+  #handshakes = 0;
+  #resumed = 0;
+  #agreed = '';
+
+  async secure(socket: Socket, port: number): Promise<TLSSocket> {
+    const secured = connectTls({
+      socket,
+      secureContext: this.#secureContext,
+      session: this.#sessions.get(port),
+      rejectUnauthorized: false,
+    });
+    secured.on('session', (session) => this.#sessions.set(port, session));
+    await once(secured, 'secureConnect');
+    this.#handshakes += 1;
+    if (secured.isSessionReused()) this.#resumed += 1;
+    else {
+      const { nistCurve, bits } = secured.getPeerCertificate();
+      this.#agreed = `${secured.getCipher().name}, ${nistCurve ?? `RSA-${bits}`} certificate`;
+    }
+    return secured;
+  }
+
+  summary(): string {
+    return `${this.#agreed}, ${this.#resumed} of ${this.#handshakes} sessions resumed`;
+  }
+}
+
+/** With `tls`, the connection fails unless the server accepts STARTTLS. */
+export async function bareConnection(port: number, tls?: TlsClient): Promise<BareConnection> {
+  let socket = connect({ port, host: '127.0.0.1', noDelay: true });
+  let input = piecesFrom(socket);
   socket.on('error', () => {}); // Reported by `input`.
   let text = '';
   async function replies(count: number): Promise<void> {
     while ((text.match(/^\d{3} .*\r\n/gm)?.length ?? 0) < count) {
       const { done, value } = await input.next();
       if (done) throw new Error(`port ${port} closed the connection: ${text}`);
-      text += value;
+      text += value.toString('latin1');
     }
     if (/^[45]/m.test(text)) throw new Error(`port ${port} replied ${text}`);
     text = '';
   }
+  function command(line: string): Promise<void> {
+    socket.write(`${line}\r\n`);
+    return replies(1);
+  }
   await replies(1);
-  socket.write('EHLO client.example\r\n');
-  await replies(1);
+  await command('EHLO client.example');
+  if (tls) {
+    await command('STARTTLS');
+    await input.return?.();
+    socket = await tls.secure(socket, port);
+    input = piecesFrom(socket);
+    socket.on('error', () => {});
+    await command('EHLO client.example');
+  }
   return {
     async send({ from, to }, content) {
       socket.write(
@@ -122,6 +183,11 @@ export async function bareConnection(port: number): Promise<BareConnection> {
       socket.uncork();
       await replies(1);
     },
-    close: () => void socket.write('QUIT\r\n', () => socket.destroySoon()),
+    close() {
+      // Waits for the reply, since closing earlier would reset the connection.
+      command('QUIT')
+        .catch(() => {})
+        .finally(() => socket.end().resume().unref());
+    },
   };
 }

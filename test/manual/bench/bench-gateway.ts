@@ -64,9 +64,12 @@ export async function furnish(gateway: Gateway, rules: RuleSet['rules']): Promis
   await publish(gateway, rules);
 }
 
-export async function publish({ admin }: Gateway, rules: RuleSet['rules']): Promise<void> {
+export async function publish(
+  { admin }: Pick<Gateway, 'admin'>,
+  rules: RuleSet | RuleSet['rules'],
+): Promise<void> {
   const state = await admin.query<{ version: number }>('policy.state');
-  const ruleSet: RuleSet = { version: 1, commands: {}, rules };
+  const ruleSet: RuleSet = 'rules' in rules ? rules : { version: 1, commands: {}, rules };
   await admin.mutate('policy.saveDraft', { book: ruleSet, version: state.version, reason: 'bench' });
   const draft = await admin.query<{ version: number }>('policy.state');
   await admin.mutate('policy.publish', { version: draft.version, reason: 'bench' });

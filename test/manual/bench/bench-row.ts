@@ -15,7 +15,7 @@ export interface BenchRow {
 
 /** A line of one of the page's other tables. */
 export interface DetailRow {
-  readonly table: 'attachments' | 'processes' | 'sizing';
+  readonly table: 'attachments' | 'processes' | 'settings' | 'sizing';
   /** By column heading. */
   readonly cells: Readonly<Record<string, string>>;
 }

@@ -2,6 +2,7 @@
 import type { Result } from './bench-row.ts';
 
 export const BENCHMARKS: Record<string, () => Promise<{ bench(): Promise<Result[]> }>> = {
+  'production-cost': () => import('./production-cost.ts'),
   'pass-through': () => import('./pass-through.ts'),
   smime: () => import('./smime.ts'),
   openpgp: () => import('./openpgp.ts'),

@@ -1,6 +1,6 @@
 /** The external side, built with OpenSSL: a CA, its CRL, user certificates and PKCS#12 files. */
 import { execFileSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -9,6 +9,8 @@ export interface MailAuthority extends Disposable {
   at(name: string): string;
   /** `<name>.key`, `<name>.pem` and `<name>.p12` (password `bench`). */
   person(name: string, address: string, bits: number): void;
+  /** `server.key` and `server.pem`: a self-signed RSA-2048 certificate for STARTTLS, as Debian gives Postfix. */
+  server(): { readonly key: Buffer; readonly cert: Buffer };
   run(...args: string[]): Buffer;
   /** Empty, in DER. */
   crl(): Buffer;
@@ -76,6 +78,11 @@ export function mailAuthority(crlUrl?: string): MailAuthority {
         ),
         `pass:${PKCS12_PASSWORD}`,
       );
+    },
+    server() {
+      key('server', 2048);
+      run(...'req -x509 -new -key server.key -out server.pem -subj /CN=mx.example -days'.split(' '), DAYS);
+      return { key: readFileSync(at('server.key')), cert: readFileSync(at('server.pem')) };
     },
     crl() {
       writeFileSync(at('index'), '');

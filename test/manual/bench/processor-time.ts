@@ -64,15 +64,17 @@ export async function timesDuring(
   work: () => Promise<unknown>,
 ): Promise<Map<string, ProcessTime>> {
   await indexTraces(gateway);
+  // The children of `protect` read documents. Those of the supervisor are listed themselves.
+  const allTime = (name: string, pid: number): number => (name === 'start' ? ownTime(pid) : treeTime(pid));
   const before = [...processesOf(gateway)].map(
-    ([name, pid]) => [name, pid, ownTime(pid), threadTime(pid)] as const,
+    ([name, pid]) => [name, pid, allTime(name, pid), threadTime(pid)] as const,
   );
   await work();
   await indexTraces(gateway);
   return new Map(
     before.map(([name, pid, allMs, mainMs]) => {
       const main = threadTime(pid) - mainMs;
-      return [name, { all: Math.max(main, ownTime(pid) - allMs), main }];
+      return [name, { all: Math.max(main, allTime(name, pid) - allMs), main }];
     }),
   );
 }

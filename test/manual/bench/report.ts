@@ -42,6 +42,7 @@ export function tablesOf(
   return {
     targets: tableOf(rows.filter(({ id }) => id !== 'P27').map(cellsOf)),
     attachments: details('attachments'),
+    settings: details('settings'),
     processes: details('processes'),
     sizing: details('sizing'),
     scaling: tableOf(rows.filter(({ id }) => id === 'P27').map(cellsOf)),

@@ -43,10 +43,10 @@ export const randomAttachment = (messageBytes: number): Buffer =>
   randomBytes(Math.round((messageBytes - TEXT_BYTES) * DECODED_SHARE));
 
 /** A text part and one attachment. */
-export const entityWith = (attachment: Buffer): string =>
+export const entityWith = (attachment: Buffer, note = textEntity(TEXT_BYTES)): string =>
   [
     'Content-Type: multipart/mixed; boundary="part"\r\n',
-    `--part\r\n${textEntity(TEXT_BYTES)}`,
+    `--part\r\n${note}`,
     '--part\r\nContent-Type: application/octet-stream\r\nContent-Transfer-Encoding: base64',
     'Content-Disposition: attachment; filename="scan.bin"\r\n',
     `${base64Lines(attachment)}--part--\r\n`,

@@ -143,8 +143,10 @@ const TARGETS: readonly Target[] = [
   less('P40', 'checkout', 0.6, 0.3),
   less('P40', 'empty Node.js', 8, 5),
   less('P40', '', 0.4, 0.25),
+  // STARTTLS, DKIM and content rules: CPU time against the same message without them.
+  less('P41', 'CPU time', 1.6, 1.3),
   // The mail add-in's preview, in milliseconds.
-  less('P41', '', 100, 50),
+  less('P42', '', 100, 50),
   // Takeover of a dead gateway's messages, with 15 s leases.
   less('R9', '', 25, 20),
 ];

@@ -3,8 +3,9 @@
  * destination, so one clock is used.
  */
 import { setTimeout as wait } from 'node:timers/promises';
+import type { SecureContext } from 'node:tls';
 import { until } from '#test/support/gateway/until.ts';
-import { bareConnection, bareServer, type Envelope } from './bare-smtp.ts';
+import { bareConnection, bareServer, type Envelope, type TlsClient } from './bare-smtp.ts';
 
 const CONNECTIONS = 20;
 const ARRIVAL_MS = 180_000; // After this, a message counts as lost and the benchmark fails.
@@ -15,6 +16,7 @@ export interface Arrival extends Envelope {
   readonly head: string;
   readonly sizeBytes: number;
   readonly atMs: number;
+  readonly isTls: boolean;
 }
 
 export interface TimedSink extends Disposable {
@@ -25,15 +27,16 @@ export interface TimedSink extends Disposable {
   latest(recipient: string): Buffer | undefined;
 }
 
-export async function timedSink(): Promise<TimedSink> {
+/** With `secureContext`, the sink offers STARTTLS. */
+export async function timedSink(secureContext?: SecureContext): Promise<TimedSink> {
   const arrivals: Arrival[] = [];
   const latest = new Map<string, Buffer[]>();
-  const server = await bareServer((envelope, pieces) => {
+  const server = await bareServer((envelope, pieces, isTls) => {
     const sizeBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
     const head = Buffer.concat(pieces, Math.min(sizeBytes, HEAD_BYTES)).toString('latin1');
-    arrivals.push({ ...envelope, head, sizeBytes, atMs: performance.now() });
+    arrivals.push({ ...envelope, head, sizeBytes, isTls, atMs: performance.now() });
     latest.set(envelope.to[0]!, pieces);
-  });
+  }, secureContext);
   return {
     port: server.port,
     [Symbol.dispose]: server.close,
@@ -42,15 +45,28 @@ export async function timedSink(): Promise<TimedSink> {
   };
 }
 
-export interface Load extends Envelope {
-  readonly port: number;
-  /** Each gets its own Message-ID when it is sent. */
-  readonly messages: readonly Buffer[];
+interface LoadOptions {
+  /** The connections are divided among several ports. */
+  readonly port: number | readonly number[];
+  /** False opens a connection per message. */
+  readonly keepConnections?: boolean;
+  /** Uses STARTTLS. */
+  readonly tls?: TlsClient | undefined;
   /** By default, messages are sent as fast as they are accepted. */
   readonly perSecond?: number;
   readonly connections?: number;
   /** Must match the start of every message that arrives. */
   readonly arrivesAs?: RegExp;
+}
+
+/** Messages with the same envelope. */
+export interface Load extends LoadOptions, Envelope {
+  readonly messages: readonly Buffer[];
+}
+
+export interface AddressedMessage extends Envelope {
+  /** Gets its own Message-ID when it is sent. */
+  readonly content: readonly Buffer[];
 }
 
 export interface Timings {
@@ -66,18 +82,31 @@ export const repeated = (message: Buffer, count: number): Buffer[] => new Array(
 
 let loads = 0;
 
+export function sendLoad(sink: TimedSink, { from, to, messages, ...options }: Load): Promise<Timings> {
+  const addressed = messages.map((message) => ({ from, to, content: [message] }));
+  return sendMessages(sink, addressed, options);
+}
+
 /** Resolves when every message has arrived. Fails on a bounce, a duplicate or an unexpected form. */
-export async function sendLoad({ arrivals }: TimedSink, load: Load): Promise<Timings> {
-  const { messages, perSecond, to, arrivesAs = /^/ } = load;
-  const length = Math.min(load.connections ?? CONNECTIONS, messages.length);
-  const connections = await Promise.all(Array.from({ length }, () => bareConnection(load.port)));
+export async function sendMessages(
+  { arrivals }: TimedSink,
+  messages: readonly AddressedMessage[],
+  options: LoadOptions,
+): Promise<Timings> {
+  const { perSecond, tls, keepConnections = true, arrivesAs = /^/ } = options;
+  const ports = [options.port].flat();
+  const length = Math.min(options.connections ?? CONNECTIONS, messages.length);
+  const open = (client: number) => bareConnection(ports[client % ports.length]!, tls);
+  const kept = await Promise.all(
+    Array.from({ length }, (_, client) => (keepConnections ? open(client) : null)),
+  );
   const prefix = `load-${++loads}.`;
   const dueMs: number[] = [];
   const ackMs: number[] = [];
   arrivals.length = 0;
   const beganMs = performance.now();
   await Promise.all(
-    connections.map(async (connection) => {
+    kept.map(async (keptConnection, client) => {
       while (dueMs.length < messages.length) {
         const n = dueMs.length;
         dueMs.push(perSecond === undefined ? performance.now() : beganMs + (n * 1000) / perSecond);
@@ -85,16 +114,19 @@ export async function sendLoad({ arrivals }: TimedSink, load: Load): Promise<Tim
           await wait(dueMs[n]! - performance.now());
           dueMs[n] = performance.now(); // A late timer is not the relay's delay, but a wait for a connection is.
         }
-        await connection.send(load, [
+        const connection = keptConnection ?? (await open(client));
+        await connection.send(messages[n]!, [
           Buffer.from(`Message-ID: <${prefix}${n}@bench.example>\r\n`),
-          messages[n]!,
+          ...messages[n]!.content,
         ]);
         ackMs[n] = performance.now() - dueMs[n]!;
+        if (!keptConnection) connection.close();
       }
-      connection.close();
+      keptConnection?.close();
     }),
   );
-  const expected = messages.length * to.length;
+  const to = messages.flatMap((message) => message.to);
+  const expected = to.length;
   const arrived = (): number => arrivals.reduce((sum, arrival) => sum + arrival.to.length, 0);
   await until(
     () => arrived() >= expected,
