@@ -129,20 +129,34 @@ function withCrlf(chunk: Uint8Array, followsCr: boolean): Uint8Array {
   return out.subarray(0, n);
 }
 
-/** Whether any line is longer than relays accept (RFC 5322 §2.1.1). On typical mail it reads only one octet in hundreds. */
-export function hasLongLine(chunks: Iterable<Uint8Array>): boolean {
+/** Finds a line that is longer than relays accept (RFC 5322 §2.1.1). On typical mail it reads only one octet in hundreds. */
+export class LongLineFinder {
   /** How many octets of the current line were in earlier chunks. */
-  let carried = 0;
-  for (const chunk of chunks) {
+  #carried = 0;
+  #isFound = false;
+
+  write(chunk: Uint8Array): void {
+    if (this.#isFound) return;
     const octets = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);
-    let start = -carried;
+    let start = -this.#carried;
     while (octets.length - start >= LINE_WITH_CRLF_OCTETS_MAX) {
       const end = octets.lastIndexOf(LF, start + LINE_WITH_CRLF_OCTETS_MAX - 1);
-      if (end < Math.max(start, 0)) return true;
+      this.#isFound = end < Math.max(start, 0);
+      if (this.#isFound) return;
       start = end + 1;
     }
     const last = octets.lastIndexOf(LF);
-    carried = octets.length - (last < 0 ? start : last + 1);
+    this.#carried = octets.length - (last < 0 ? start : last + 1);
   }
-  return carried > LINE_WITH_CRLF_OCTETS_MAX - 2;
+
+  /** Call it after the last chunk. */
+  hasLongLine(): boolean {
+    return this.#isFound || this.#carried > LINE_WITH_CRLF_OCTETS_MAX - 2;
+  }
+}
+
+export function hasLongLine(chunks: Iterable<Uint8Array>): boolean {
+  const finder = new LongLineFinder();
+  for (const chunk of chunks) finder.write(chunk);
+  return finder.hasLongLine();
 }

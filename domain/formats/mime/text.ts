@@ -87,6 +87,15 @@ export function totalByteLength(chunks: Iterable<Uint8Array>): number {
   return sizeBytes;
 }
 
+/** The chunks already read from a message, followed by the rest. */
+export function* prependChunks(
+  alreadyRead: readonly Uint8Array[],
+  rest: Iterator<Uint8Array>,
+): Generator<Uint8Array> {
+  yield* alreadyRead;
+  for (let next = rest.next(); !next.done; next = rest.next()) yield next.value;
+}
+
 // The lines of a body, read as a stream. One character per byte.
 
 const LINE_CHARACTERS_MAX = 65_536;

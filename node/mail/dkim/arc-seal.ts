@@ -4,9 +4,9 @@
  */
 import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime/header.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import type { MailParts } from './mail-parts.ts';
 import { relaxedField, selectSignedFields, unsignedField, withSignature } from './signed-fields.ts';
 import { type Signer, signWithDkimKey } from './signing-key.ts';
+import type { StoredParts } from './stored-body.ts';
 
 const SETS_MAX = 50; // RFC 8617 §4.2.1
 /** In sealing order (§5.1.1). */
@@ -17,7 +17,7 @@ const ARC_FIELD_NAMES = ['arc-authentication-results', 'arc-message-signature', 
  * no set can be added.
  */
 export async function buildArcFields(
-  message: MailParts,
+  message: StoredParts,
   { domain, key }: Signer,
   { results, chain }: { readonly results: string; readonly chain: 'none' | 'pass' | 'fail' },
   keys: Pick<KeysPort, 'sign'>,
@@ -35,7 +35,7 @@ export async function buildArcFields(
   const { names, text } = selectSignedFields(message.header, ['DKIM-Signature']);
   const messageSignature =
     `ARC-Message-Signature: i=${instance}; a=${algorithm}; c=relaxed/relaxed; d=${domain};\r\n` +
-    `\ts=${selector}; t=${timestamp};\r\n\th=${names};\r\n\tbh=${await message.bodyHash()};\r\n\tb=`;
+    `\ts=${selector}; t=${timestamp};\r\n\th=${names};\r\n\tbh=${message.hashBody()};\r\n\tb=`;
   const signed = withSignature(
     messageSignature,
     await signWithDkimKey(keys, key, text + unsignedField(messageSignature)),

@@ -6,16 +6,22 @@ import { findBrowserOrigin } from '#domain/mail/structure/verdict.ts';
 import type { AuthenticationResults } from '#domain/policy/mail-authentication.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { QueueCopy, QueueWriter } from '#node/storage/queue/queue-writer.ts';
+import { createSealedScratch, type SealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { type AlignedSignature, findAlignedSignature } from './aligned-signature.ts';
 import { checkMessageAuthentication } from './check-mail.ts';
 import { finishCopy, type OutgoingCopy, type SigningPorts } from './outgoing-copy.ts';
 import type { MailSigning } from './signing-key.ts';
 
+/** The copies of one message share this much memory while they wait for their signatures. Larger ones wait in a file. */
+const MESSAGE_MEMORY_BYTES = 6 * 1024 * 1024;
+const COPY_MEMORY_BYTES_MIN = 1024 * 1024;
+
 export interface MailAuthentication {
   /** Returns null if checks are disabled for the message's listener. */
   check(message: ReceivedMessage): Promise<AuthenticationResults | null>;
   findAlignedSignature(message: ParsedMail, from: string): Promise<AlignedSignature>;
-  finish(copies: readonly OutgoingCopy[]): Promise<readonly QueueCopy[]>;
+  /** Adds the storage that the results use to `scratches`, for the caller to close. */
+  finish(copies: readonly OutgoingCopy[], scratches: SealedScratch[]): Promise<readonly QueueCopy[]>;
 }
 
 export interface AuthenticationPorts extends SigningPorts {
@@ -36,12 +42,20 @@ export function createMailAuthentication(ports: AuthenticationPorts): MailAuthen
       return checks.seals && checks.sealer === null ? { ...checked, sealers: Object.keys(signers) } : checked;
     },
     findAlignedSignature: (message, from) => findAlignedSignature(message, from, fetch),
-    async finish(copies) {
+    async finish(copies, scratches) {
       const signingConfig = await signing();
-      return Promise.all(copies.map((copy) => finishCopy(copy, signingConfig, ports)));
+      const memoryBytes = Math.max(COPY_MEMORY_BYTES_MIN, MESSAGE_MEMORY_BYTES / copies.length);
+      function createScratch(): SealedScratch {
+        const scratch = createSealedScratch(ports.scratch, memoryBytes);
+        scratches.push(scratch);
+        return scratch;
+      }
+      return Promise.all(copies.map((copy) => finishCopy(copy, signingConfig, ports, createScratch)));
     },
   };
 }
+
+type FinishCopies = (copies: readonly OutgoingCopy[]) => Promise<readonly QueueCopy[]>;
 
 /** Wraps a queue writer so that each copy is signed or sealed first. */
 export const createSigningQueue = (
@@ -49,8 +63,16 @@ export const createSigningQueue = (
   { finish }: Pick<MailAuthentication, 'finish'>,
 ): { write(copies: readonly OutgoingCopy[]): Promise<void> } => ({
   async write(copies) {
-    const finished = await finish(copies);
-    await queue.write(await Promise.all(finished.map((copy, i) => withFollowUps(copy, copies[i], finish))));
+    const scratches: SealedScratch[] = [];
+    const finishCopies: FinishCopies = (unfinished) => finish(unfinished, scratches);
+    try {
+      const finished = await finishCopies(copies);
+      await queue.write(
+        await Promise.all(finished.map((copy, i) => withFollowUps(copy, copies[i], finishCopies))),
+      );
+    } finally {
+      for (const scratch of scratches) scratch.close();
+    }
   },
 });
 
@@ -58,7 +80,7 @@ export const createSigningQueue = (
 async function withFollowUps(
   copy: QueueCopy,
   outgoing: OutgoingCopy | undefined,
-  finish: MailAuthentication['finish'],
+  finish: FinishCopies,
 ): Promise<QueueCopy> {
   if (!outgoing?.followedBy) return copy;
   const followUps = (await finish(outgoing.followedBy)).map(({ header, chunks }) => ({

@@ -1,63 +1,63 @@
-/** Buffers an outgoing message so that it can be read twice: its signature precedes the body, which must be hashed first. */
-import { createHash } from 'node:crypto';
+/** Separates the header of an outgoing message from its body, which stays a stream. */
 import { HEADER_BYTES_MAX, type Header, type HeaderField, parseHeader } from '#domain/formats/mime/header.ts';
-import { type Octets, sliceOctets } from '#domain/formats/mime/octets.ts';
-import { createSealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { prependChunks } from '#domain/formats/mime/text.ts';
 
 export interface MailParts {
   readonly header: Header;
-  /** The body, including the preceding empty line if there is one. */
-  readonly rest: Octets;
-  /** RFC 6376 §3.4.4, base64. */
-  bodyHash(): Promise<string>;
+  /** The empty line after the header; no bytes if the message ends without one. */
+  readonly separator: Uint8Array;
+  /** Can be read once. */
+  readonly body: Iterable<Uint8Array>;
 }
 
+const LINE_END = Buffer.from('\r\n');
 const EMPTY_LINE = Buffer.from('\r\n\r\n');
-const LINE_END_BYTES = 2;
 
-/** `parts` is null if the header exceeds the limits, in which case no verifier could check a signature either. */
-export function splitMessage(
-  chunks: Iterable<Uint8Array>,
-  scratchFolder: string,
-): { readonly raw: Octets; readonly parts: MailParts | null } {
-  const scratch = createSealedScratch(scratchFolder);
-  for (const chunk of chunks) scratch.write(chunk);
-  const raw = scratch.octets();
-  const head = Buffer.from(raw.slice(0, Math.min(raw.sizeBytes, HEADER_BYTES_MAX + EMPTY_LINE.length)));
-  const end = findHeaderEnd(head, raw.sizeBytes);
-  const header = end < 0 ? null : parseHeader(head.subarray(0, end), 0);
+/**
+ * `parts` is null if the header exceeds the limits, in which case no verifier could check a signature either. Read either `raw`,
+ * which is the whole message, or the body.
+ */
+export function splitMessage(chunks: Iterable<Uint8Array>): {
+  readonly raw: Iterable<Uint8Array>;
+  readonly parts: MailParts | null;
+} {
+  const rest = chunks[Symbol.iterator]();
+  const { head, headerEnd } = readHead(rest);
+  const raw = prependChunks([head], rest);
+  const header = parseHeader(head.subarray(0, headerEnd), 0);
   if (!header) return { raw, parts: null };
-  const rest = sliceOctets(raw, end, raw.sizeBytes);
-  let hash: Promise<string> | null = null;
-  function bodyHash(): Promise<string> {
-    hash ??= hashBody(rest.sizeBytes > LINE_END_BYTES ? rest.chunks(LINE_END_BYTES) : []);
-    return hash;
-  }
-  return { raw, parts: { header, rest, bodyHash } };
+  const separator = head.subarray(headerEnd, headerEnd + LINE_END.length);
+  const body = prependChunks([head.subarray(headerEnd + separator.length)], rest);
+  return { raw, parts: { header, separator, body } };
 }
 
-function findHeaderEnd(head: Buffer, sizeBytes: number): number {
-  if (head[0] === 0x0d && head[1] === 0x0a) return 0;
-  const index = head.indexOf(EMPTY_LINE);
-  if (index >= 0) return index + LINE_END_BYTES;
-  return head.length === sizeBytes ? sizeBytes : -1;
-}
-
-const EMPTY_HASH = createHash('sha256').digest('base64');
-
-async function hashBody(body: Iterable<Uint8Array>): Promise<string> {
-  const { dkimBody } = await import('mailauth/lib/dkim/body/index.js'); // Loaded only when something is signed.
-  const hash = dkimBody('relaxed', 'sha256');
-  let isEmpty = true;
-  for (const chunk of body) {
-    isEmpty = false;
-    hash.update(chunk);
+/** Reads whole chunks up to the first empty line, the end of the message, or more than a header may have. */
+function readHead(chunks: Iterator<Uint8Array>): { head: Buffer; headerEnd: number } {
+  const pieces: Uint8Array[] = [];
+  let sizeBytes = 0;
+  let previous = LINE_END; // The first line can be the empty one.
+  while (sizeBytes < HEADER_BYTES_MAX + EMPTY_LINE.length) {
+    const next = chunks.next();
+    if (next.done) break;
+    const searched = Buffer.concat([previous, next.value]); // Also a copy, because the source may reuse the chunk.
+    pieces.push(searched.subarray(previous.length));
+    const index = searched.indexOf(EMPTY_LINE);
+    if (index !== -1)
+      return {
+        head: Buffer.concat(pieces),
+        headerEnd: sizeBytes - previous.length + index + LINE_END.length,
+      };
+    sizeBytes += next.value.length;
+    previous = searched.subarray(1 - EMPTY_LINE.length);
   }
-  return isEmpty ? EMPTY_HASH : hash.digest('base64');
+  return { head: Buffer.concat(pieces), headerEnd: sizeBytes };
 }
 
 /** Replaces each field with the output of `rewriteField`. Empty output removes the field. */
-export function withFields(parts: MailParts, rewriteField: (field: HeaderField) => Uint8Array): MailParts {
+export function withFields<Parts extends MailParts>(
+  parts: Parts,
+  rewriteField: (field: HeaderField) => Uint8Array,
+): Parts {
   const written = parts.header.fields.map((field) => ({
     start: field.start,
     bytes: rewriteField(field),

@@ -13,13 +13,14 @@ import { parseAddressField } from '#domain/formats/address/address-list.ts';
 import { hasLongLine } from '#domain/formats/mime/findings.ts';
 import { fieldsNamed, type Header, type HeaderField } from '#domain/formats/mime/header.ts';
 import { normaliseField } from '#domain/formats/mime/normalise-field.ts';
-import type { Octets } from '#domain/formats/mime/octets.ts';
+import { joinOctets, toOctets } from '#domain/formats/mime/octets.ts';
 import { toSevenBitForm } from '#domain/formats/mime/seven-bit-form.ts';
 import { FROM_OUTSIDE } from '#domain/mail/author.ts';
 import type { AuthenticationResults } from '#domain/policy/mail-authentication.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
+import { createSealedScratch, type SealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { buildArcFields } from './arc-seal.ts';
 import { findForgedResults } from './forged-results.ts';
 import { type MailParts, splitMessage, withFields } from './mail-parts.ts';
@@ -31,6 +32,7 @@ import {
   type SigningKey,
   signWithDkimKey,
 } from './signing-key.ts';
+import { type StoredParts, storeBody } from './stored-body.ts';
 
 const DATE_PATTERN =
   /^(?:\w{3},\s*)?\d{1,2}\s+\w{3}\s+\d{2,4}\s+\d\d:\d\d(?::\d\d(?:\.\d+)?)?\s+(?:[+-]\d{4}|[A-Z]{1,3}\b)/;
@@ -55,11 +57,14 @@ export interface SigningPorts {
   readonly hidesInternalHosts?: boolean | undefined;
 }
 
-/** Returns the copy unchanged if there is nothing to add or remove. */
+type CreateScratch = () => SealedScratch;
+
+/** Returns the copy unchanged if there is nothing to add or remove. Its chunks may come from `createScratch`. */
 export async function finishCopy(
   copy: OutgoingCopy,
   signing: MailSigning,
   ports: SigningPorts,
+  createScratch: CreateScratch = () => createSealedScratch(ports.scratch),
 ): Promise<QueueCopy> {
   const { header, writtenBy, authResults } = copy;
   const shouldSign =
@@ -68,31 +73,23 @@ export async function finishCopy(
     header.zone === 'inside' && authResults !== undefined && signing.checks.listeners.length > 0;
   const hidesHosts = ports.hidesInternalHosts && header.zone === 'outside' && !header.webmail;
   if (!shouldSign && !stripsForgedResults && !authResults && !hidesHosts) return copy;
-  const chunks = hidesHosts ? withHostsHidden(copy.chunks, ports) : copy.chunks;
-  if (!shouldSign && !stripsForgedResults && !authResults) return { header, chunks };
-  const { raw, parts } = splitMessage(chunks, ports.scratch);
-  if (!parts) return { header, chunks: raw.chunks() };
-  if (!shouldSign) return addArcSeal(copy, parts, signing, ports);
-  const domain = chooseSigningDomain(copy, parts.header, signing);
-  if (domain === null) return { header, chunks: raw.chunks() };
-  const message = { header, parts };
+  const { raw, parts: original } = splitMessage(copy.chunks);
+  if (!original) return { header, chunks: raw };
+  const parts = hidesHosts ? withoutInternalHosts(original, ports.hostname) : original;
+  if (!shouldSign && (stripsForgedResults || authResults))
+    return addArcSeal(copy, parts, signing, ports, createScratch);
+  const domain = shouldSign ? chooseSigningDomain(copy, parts.header, signing) : null;
+  if (domain === null) return { header, chunks: serialise(NO_BYTES, parts) };
+  const message = { header, parts: storeBody(parts, createScratch()) };
   // An existing signature that is kept must remain valid.
   const isSigned = copy.untouched && fieldsNamed(parts.header, 'dkim-signature').length > 0;
-  const outgoing = isSigned ? message : toTransportForm(message, raw, ports.scratch);
+  const outgoing = isSigned ? message : toTransportForm(message, createScratch);
   return addDkimSignatures(copy, outgoing, domain, signing, ports);
 }
 
-function withHostsHidden(
-  chunks: Iterable<Uint8Array>,
-  { hostname, scratch }: SigningPorts,
-): Iterable<Uint8Array> {
-  const { raw, parts } = splitMessage(chunks, scratch);
-  return parts ? serialise(NO_BYTES, withoutInternalHosts(parts, hostname)) : raw.chunks();
-}
-
-function* serialise(fields: Uint8Array, { header, rest }: MailParts): Generator<Uint8Array> {
-  yield Buffer.concat([fields, headerBytes(header)]);
-  yield* rest.chunks();
+function* serialise(fields: Uint8Array, { header, separator, body }: MailParts): Generator<Uint8Array> {
+  yield Buffer.concat([fields, headerBytes(header), separator]);
+  yield* body;
 }
 
 /** The mail domain to sign for; null if none is entitled to sign or it has no keys. */
@@ -128,6 +125,7 @@ async function addArcSeal(
   parts: MailParts,
   signing: MailSigning,
   { keys, hostname }: SigningPorts,
+  createScratch: CreateScratch,
 ): Promise<QueueCopy> {
   const { envelope, zone } = header;
   const forged = new Set(zone === 'inside' ? findForgedResults(parts.header, hostname) : []);
@@ -137,9 +135,10 @@ async function addArcSeal(
   const resultsField =
     zone === 'inside' ? Buffer.from(`Authentication-Results: ${results}\r\n`, 'latin1') : NO_BYTES;
   const signer = chooseSealer(signing, envelope.recipients[0]?.address ?? '');
-  const seal =
-    signer && chain && (await buildArcFields(message, signer, { results, chain }, keys, Date.now()));
-  return { header, chunks: serialise(Buffer.concat([seal || NO_BYTES, resultsField]), message) };
+  if (!signer || !chain) return { header, chunks: serialise(resultsField, message) };
+  const stored = storeBody(message, createScratch());
+  const seal = await buildArcFields(stored, signer, { results, chain }, keys, Date.now());
+  return { header, chunks: serialise(Buffer.concat([seal ?? NO_BYTES, resultsField]), stored) };
 }
 
 /** Seals with RSA, which every ARC verifier supports. */
@@ -174,13 +173,13 @@ function headerBytes({ fields, malformed }: Header): Buffer {
 
 /** One DKIM-Signature field (RFC 6376) per key of the domain: RSA, which every verifier supports, and Ed25519 (RFC 8463). */
 async function buildDkimFields(
-  message: MailParts,
+  message: StoredParts,
   domain: string,
   signers: readonly SigningKey[],
   keys: Pick<KeysPort, 'sign'>,
   nowMs: number,
 ): Promise<Buffer> {
-  const hash = await message.bodyHash();
+  const hash = message.hashBody();
   const { names, text } = selectSignedFields(message.header);
   const result = await Promise.all(
     signers.map(async (key) => {
@@ -221,7 +220,7 @@ function anonymisedReceived({ value }: HeaderField, hostname: string): Buffer {
 
 interface OutgoingMessage {
   readonly header: QueueHeader;
-  readonly parts: MailParts;
+  readonly parts: StoredParts;
 }
 
 /**
@@ -232,12 +231,8 @@ interface OutgoingMessage {
  * Content covered by a third party's signature is left alone, and is not sent to such a next hop
  * (node/mail/smtp-client/transmission.ts).
  */
-function toTransportForm(
-  { header, parts }: OutgoingMessage,
-  raw: Octets,
-  scratchFolder: string,
-): OutgoingMessage {
-  const encoded = withEncodedParts({ header, parts }, raw, scratchFolder);
+function toTransportForm({ header, parts }: OutgoingMessage, createScratch: CreateScratch): OutgoingMessage {
+  const encoded = withEncodedParts({ header, parts }, createScratch);
   return encoded ?? { header, parts: withFields(parts, normaliseIfNeeded) };
 }
 
@@ -246,21 +241,20 @@ const normaliseIfNeeded = (field: HeaderField): Uint8Array =>
 
 function withEncodedParts(
   { header, parts }: OutgoingMessage,
-  raw: Octets,
-  scratchFolder: string,
+  createScratch: CreateScratch,
 ): OutgoingMessage | null {
   const isBinary = header.envelope.body === 'BINARYMIME';
-  if (!isBinary && isSevenBit(parts.rest) && !hasLongLine(parts.rest.chunks())) return null;
-  const form = toSevenBitForm(raw);
+  if (!isBinary && parts.isTransportSafe) return null;
+  const head = Buffer.concat([headerBytes(parts.header), parts.separator]);
+  const form = toSevenBitForm(joinOctets([toOctets(head), parts.storedBody]));
   if (!form) return null;
   const { highOctets, hasNul, hasBareLineEnd, hasLongLine: hasOverlongLine } = form.findings;
   if (isBinary ? hasNul || hasBareLineEnd || hasOverlongLine : highOctets > 0) return null;
-  const { parts: encoded } = splitMessage(form.chunks(), scratchFolder);
+  const { parts: encoded } = splitMessage(form.chunks());
+  if (!encoded) return null;
   const body = highOctets > 0 ? '8BITMIME' : '7BIT';
-  return encoded && { header: { ...header, envelope: { ...header.envelope, body } }, parts: encoded };
-}
-
-function isSevenBit(octets: Octets): boolean {
-  for (const chunk of octets.chunks()) if (!isAscii(chunk)) return false;
-  return true;
+  return {
+    header: { ...header, envelope: { ...header.envelope, body } },
+    parts: storeBody(encoded, createScratch()),
+  };
 }

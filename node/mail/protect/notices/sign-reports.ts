@@ -28,8 +28,8 @@ export function signReportsJob({ layout, keys, signSystemMail, log }: Ports): Jo
 
   async function sign(path: string): Promise<void> {
     return withSealedFile(path, keys, async (file: OpenedFile<QueueHeader>) => {
-      const { raw, parts } = splitMessage(file.octets.chunks(), layout.scratch);
-      const copy = { header: file.header, chunks: raw.chunks() };
+      const { raw, parts } = splitMessage(file.octets.chunks());
+      const copy = { header: file.header, chunks: raw };
       const isDeliveryReport = parts !== null && isReport(file.header, parts.header);
       if (!isDeliveryReport)
         log.warn({ queueId: file.header.queueId }, 'not signed: the file is not a delivery report');

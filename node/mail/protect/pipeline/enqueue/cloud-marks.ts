@@ -4,6 +4,7 @@
  */
 
 import { HEADER_BYTES_MAX, type Header, parseHeader } from '#domain/formats/mime/header.ts';
+import { prependChunks } from '#domain/formats/mime/text.ts';
 import { type CloudRouting, findCloudDestination } from '#domain/mail/cloud/cloud-routes.ts';
 import { createLoopMark } from '#domain/mail/cloud/loop-mark.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
@@ -64,13 +65,4 @@ function peekHeader(chunks: Iterable<Uint8Array>): { header: Header | null; piec
     header: end < 0 ? null : parseHeader(head.subarray(0, end + 2), 0),
     pieces: prependChunks([head], rest),
   };
-}
-
-/** The chunks already read from a message, followed by the rest. */
-export function* prependChunks(
-  alreadyRead: readonly Uint8Array[],
-  rest: Iterator<Uint8Array>,
-): Generator<Uint8Array> {
-  yield* alreadyRead;
-  for (let next = rest.next(); !next.done; next = rest.next()) yield next.value;
 }

@@ -1,6 +1,7 @@
 /** Stage `enqueue`: queues outgoing copies, bounces what cannot be protected and quarantines what must wait. Durable once it resolves. */
 
 import { firstValue } from '#domain/formats/mime/header.ts';
+import { prependChunks } from '#domain/formats/mime/text.ts';
 import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { relevantFindings } from '#domain/mail/quarantine/quarantine-finding.ts';
 import { encodeReportedFields } from '#domain/mail/reported-original.ts';
@@ -29,7 +30,7 @@ import {
   TLS_LABEL,
 } from '../contracts/report.ts';
 import { buildBounce } from './bounce-report.ts';
-import { addLoopMarks, prependChunks } from './cloud-marks.ts';
+import { addLoopMarks } from './cloud-marks.ts';
 import { NeededNotices } from './needed-notices.ts';
 import { type QuarantineReason, writeToQuarantine } from './quarantine.ts';
 import { buildQueueHeader, deriveEntryId, withReentry, withReportedAddress } from './queue-header.ts';
