@@ -63,6 +63,9 @@ export const TAG_KEY = 'tag:';
  */
 export const toFallbackKey = (id: string): string => `presumed:${id}`;
 
+/** The key of a message for replies to its notifications and invitations, whose Message-IDs contain its spool id. */
+export const toNoticeKey = (spoolId: string): string => `notice:${spoolId}`;
+
 /** The keys under which later messages will refer to this one. */
 export function ownThreadKeys(header: Header): string[] {
   // A client that trims References keeps the first entry.

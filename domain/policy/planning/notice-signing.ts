@@ -2,7 +2,7 @@
 import type { SignMethod } from '../facts.ts';
 import { isEnforced } from '../rules/rule.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
-import type { DomainSigningMode } from './plan.ts';
+import type { Copy, DomainSigningMode } from './plan.ts';
 
 export interface NoticeSigning {
   readonly method: SignMethod;
@@ -36,3 +36,7 @@ export function findNoticeSigning(
   const onlyIfTrusted = signatures.some((signature) => signature?.onlyIfTrusted);
   return { method: first.method ?? 'smime', signAs: first.as, ...(onlyIfTrusted && { onlyIfTrusted }) };
 }
+
+/** The recipient of such a copy may get a notification or an invitation. */
+export const causesNotices = ({ protection: { encrypt }, linksFiles }: Copy): boolean =>
+  encrypt === 'pdf' || encrypt === 'webmail' || linksFiles === true;

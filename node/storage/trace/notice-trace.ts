@@ -48,7 +48,7 @@ export const isNoticeTraceId = (id: string): boolean => id.startsWith(ID_PREFIX)
 
 const TRACEABLE_ID = new RegExp(`^<[0-9a-f]{32}\\.(${NOTICE_PURPOSES.join('|')})\\.([^@]+)@`);
 
-/** Extends a notice's Message-ID, so that any gateway can tell from a later server's bounce which message it affects. */
+/** Extends a notice's Message-ID, so that any gateway can tell which message a bounce or a reply concerns. */
 export const traceableMessageId = (messageId: string, purpose: NoticePurpose, spoolId: string): string =>
   messageId.replace('@', `.${purpose}.${spoolId}@`);
 

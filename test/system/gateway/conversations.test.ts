@@ -230,6 +230,34 @@ it('warns about a rule set without the rule, and adds it', async () => {
   assert.match(await sealgate('policy', 'explain', ...reply), /encrypted PDF/);
 });
 
+it('continues the conversation from a reply that names only a notification or an invitation', async (t) => {
+  const { gateway } = stage;
+  t.after(async () => {
+    await stage.setPolicy({});
+    await publish(TEMPLATE);
+  });
+  const actions = [{ do: 'encrypt', methods: ['webmail'], otherwise: 'hold' }];
+  const byWebmail = (name: string, when: object) => ({ name, when, passes: [{ actions }] }) as never;
+  const rules = [
+    byWebmail('Confidential', { all: [{ direction: 'outgoing' }, { subjectContains: 'Confidential' }] }),
+    byWebmail('Bulk', { recipient: ['bulk@client.example'] }),
+  ];
+  await publish({ ...TEMPLATE, rules: [...rules, ...TEMPLATE.rules] });
+  async function isAnswerEncrypted(recipient: string, subject: string): Promise<boolean> {
+    await stage.send({ to: [recipient], subject, body: SECRET });
+    const noticeId = /^Message-ID:\s+(\S+)/m.exec((await gateway.arrival(recipient)).text)?.[1];
+    const reply = await receive(
+      recipient,
+      `In-Reply-To: ${noticeId}\r\nSubject: Help\r\n\r\nWhat is it?\r\n`,
+    );
+    return isEncrypted(`In-Reply-To: ${reply}`);
+  }
+  assert.equal(await isAnswerEncrypted('bulk@client.example', 'News'), false);
+  assert.ok(await isAnswerEncrypted('notified@client.example', 'Confidential'));
+  await stage.setPolicy({ selfRegistration: true });
+  assert.ok(await isAnswerEncrypted('invited@client.example', 'Confidential'));
+});
+
 it('protects a reply to a webmail message under any rules, even without a record of it', async () => {
   const { gateway } = stage;
   const mia = 'mia@client.example';

@@ -8,7 +8,8 @@ import { findNoticeSigning, type NoticeSigning } from '#domain/policy/planning/n
 import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import type { ExpiryDeps } from '#node/pki/ca/expiries.ts';
-import type { TracedNotice } from '#node/storage/trace/notice-trace.ts';
+import { isSpoolId } from '#node/storage/spool/spool-id.ts';
+import { type TracedNotice, traceableMessageId } from '#node/storage/trace/notice-trace.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { getAddressLanguage } from '../context/context.ts';
 import { findLetterhead, type LetterheadModels } from './letterhead.ts';
@@ -87,7 +88,10 @@ export function buildNoticeMessage(
         fromName,
         toName,
         letterhead,
-        messageId,
+        messageId:
+          isInvitation && isSpoolId(spoolId)
+            ? traceableMessageId(messageId, 'invitation', spoolId)
+            : messageId,
         nowMs: nowMs(),
         original: inReplyTo ? parseHeader(Buffer.from(`Message-ID: ${inReplyTo}\r\n\r\n`), 0) : null,
       }),

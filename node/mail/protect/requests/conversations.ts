@@ -10,6 +10,7 @@ import {
   BARE_FORWARD_KEY,
   TAG_KEY,
   toFallbackKey,
+  toNoticeKey,
   UNREADABLE_MESSAGE_KEY,
 } from '#domain/mail/thread-keys.ts';
 import { flattenConditions } from '#domain/policy/conditions/condition.ts';
@@ -18,6 +19,7 @@ import { createRetentionClock } from '#node/platform/clock/retention-clock.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { MarkStore } from '#node/storage/conversations/mark-store.ts';
+import { parseNoticeMessageId } from '#node/storage/trace/notice-trace.ts';
 import type { ProtectContext } from '../context/context.ts';
 import type { FactsRequest } from '../pipeline/contracts/requests.ts';
 import type { ReplyOrder } from './reply-order.ts';
@@ -110,7 +112,8 @@ export async function findConversation(
 ): Promise<ConversationFlags> {
   if (referenced.length === 0) return 0;
   const ids = referenced.filter((key) => key.startsWith('<'));
-  const keys = ids.length === 1 ? [...referenced, ...ids.map(toFallbackKey)] : referenced;
+  const noticeKeys = ids.flatMap((id) => parseNoticeMessageId(id)?.message ?? []).map(toNoticeKey);
+  const keys = [...referenced, ...noticeKeys, ...(ids.length === 1 ? ids.map(toFallbackKey) : [])];
   const stored = await ports.conversations.find(keys);
   const marks = keys.reduce(
     (combined, key, index) => combined | (stored[index] || inferMarksFromId(ports, key)),

@@ -11,8 +11,7 @@ import {
   responsibleSender,
 } from '#domain/mail/stages.ts';
 import { toSafeDisplayName } from '#domain/partners/notices/notice-content.ts';
-import type { NoticeSigning } from '#domain/policy/planning/notice-signing.ts';
-import type { Copy } from '#domain/policy/planning/plan.ts';
+import { causesNotices, type NoticeSigning } from '#domain/policy/planning/notice-signing.ts';
 import type { SigningKeys } from '#node/pki/keyring/signing-keys.ts';
 import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import { signNotice } from '../content/sign-notice.ts';
@@ -73,9 +72,6 @@ export function getNoticeSigning(
   const method = signsNotification ?? sign;
   return method ? { method, signAs } : undefined;
 }
-
-const causesNotices = ({ protection: { encrypt }, linksFiles }: Copy): boolean =>
-  encrypt === 'pdf' || encrypt === 'webmail' || linksFiles === true;
 
 /** Runs before a mailbox is opened, because a background job sends its invitation at once, and creates no signing key. */
 export async function prepareLaterNotices(

@@ -3,6 +3,7 @@
 import { type OutgoingNotice, type ProtectedMail, responsibleSender } from '#domain/mail/stages.ts';
 import { pdfInvitationNotice } from '#domain/partners/pdf/carrier-message.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
+import { traceableMessageId } from '#node/storage/trace/notice-trace.ts';
 import { buildNoticeMessageId, type PipelinePorts } from '../contracts/ports.ts';
 import type { PdfAccess } from '../contracts/rewritten-mail.ts';
 import { composeNotice, findDisplayNames, getNoticeSigning } from './compose-notice.ts';
@@ -34,7 +35,11 @@ export async function buildPdfInvitations(
         isReminder: false,
         timeZone: resolveTimeZone(ports.settings),
       }),
-      messageId: buildNoticeMessageId(message, [key, to], ports),
+      messageId: traceableMessageId(
+        buildNoticeMessageId(message, [key, to], ports),
+        'invitation',
+        message.header.spoolId,
+      ),
       original: message.entity.header,
       sign: getNoticeSigning(message, to),
     });

@@ -2,12 +2,13 @@
 import type { MarkedConversation } from '#domain/mail/conversation-reference.ts';
 import type { PlannedMail } from '#domain/mail/stages.ts';
 import { findBrowserOrigin } from '#domain/mail/structure/verdict.ts';
-import { messageIdKeys, ownThreadKeys, toFallbackKey } from '#domain/mail/thread-keys.ts';
+import { messageIdKeys, ownThreadKeys, toFallbackKey, toNoticeKey } from '#domain/mail/thread-keys.ts';
 import {
   CONVERSATION_MARK,
   type ConversationFlags,
   isConfidential,
 } from '#domain/policy/planning/conversation-marks.ts';
+import { causesNotices } from '#domain/policy/planning/notice-signing.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 import type { CallMain, PolicyContext } from '../contracts/requests.ts';
@@ -33,6 +34,8 @@ export async function markConversation(
   // The header inside the encryption may differ from the outer one.
   const headers = new Set([message, ...message.versions.values()].map(({ entity }) => entity.header));
   const keys = [...new Set([...headers].flatMap(ownThreadKeys))];
+  if (message.plans.some(({ copies }) => copies.some(causesNotices)))
+    keys.push(toNoticeKey(message.header.spoolId));
   const { hasOtherGateways } = await callMain('markConversation', { keys, marks });
   return { marks, hasOtherGateways };
 }
