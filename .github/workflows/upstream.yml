@@ -19,7 +19,7 @@ jobs:
       image: node:24-trixie
       options: --init
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: apt-get update && apt-get install -y --no-install-recommends etcd-server

@@ -11,8 +11,8 @@ import { join, resolve } from 'node:path';
 import { ensureDebianPackage } from '../debian/build-package.ts';
 import { SUITE } from '../debian/debian-release.ts';
 import { toolVersions, writeProvenance } from '../debian/provenance.ts';
-import { ROOT, requireTools, runTool } from '../debian/run-tool.ts';
-import { resolveSource } from '../debian/source.ts';
+import { ROOT, requireTools, runTool, type Tools } from '../debian/run-tool.ts';
+import { resolveSource, type SourceOptions } from '../debian/source.ts';
 import { writeTreeFile } from '../debian/tree.ts';
 import { buildDebianLayer } from './debian-layer.ts';
 import { buildImageSbom, describeCustomEtcd } from './image-sbom.ts';
@@ -21,7 +21,11 @@ import { packTree, populateSealgateTree } from './sealgate-layer.ts';
 
 const IMAGE_SBOM_PATH = 'usr/share/doc/sealgate/image.cdx.json';
 
-export interface ImageOptions {
+export const IMAGE_TOOLS: Tools = { mmdebstrap: 'mmdebstrap', umoci: 'umoci', skopeo: 'skopeo' };
+
+export interface ImageOptions extends Pick<SourceOptions, 'trial'> {
+  /** Default: the package built from this checkout. */
+  readonly package?: string;
   /** Default: `.build/container`. */
   readonly out?: string;
   /** Reuse the `debian.tar` of an earlier build instead of fetching the current Debian packages. */
@@ -40,16 +44,13 @@ export interface BuiltImage {
 }
 
 export async function buildImage(options: ImageOptions): Promise<BuiltImage> {
-  requireTools({
-    umoci: 'umoci',
-    skopeo: 'skopeo',
-    ...(options.debian === undefined && { mmdebstrap: 'mmdebstrap' }),
-  });
+  requireTools(IMAGE_TOOLS);
   const out = resolve(options.out ?? join(ROOT, '.build/container'));
-  const source = resolveSource();
   const etcd = options.etcd === undefined ? [] : [resolve(options.etcd)];
   const extraComponents = etcd.map(describeCustomEtcd);
-  const packageFile = ensureDebianPackage({ quick: options.quick ?? false });
+  const packageFile = resolve(options.package ?? ensureDebianPackage({ quick: options.quick ?? false }));
+  const version = runTool(ROOT, 'dpkg-deb', '--field', packageFile, 'Version').trim();
+  const source = resolveSource({ version, trial: options.trial });
   const architecture = runTool(ROOT, 'dpkg-deb', '--field', packageFile, 'Architecture').trim();
   mkdirSync(out, { recursive: true });
   const debianLayer = resolve(options.debian ?? join(out, 'debian.tar'));

@@ -40,7 +40,7 @@ export interface ThirdPartyComponent {
   readonly licence: string;
   /** Its licence and notices. An embedded component may refer to those of the component that contains it. */
   readonly text: string;
-  /** Relative to `/usr/lib/sealgate`. */
+  /** Relative to the program's folder. */
   readonly paths: readonly string[];
   /** The hash of the npm tarball, from the lockfile. */
   readonly sha512?: string;
@@ -55,12 +55,23 @@ export const SBOM_PATH = 'usr/share/doc/sealgate/sbom.cdx.json';
 const toLicence = (spdx: string): Licence =>
   /[ +]|^LicenseRef-/.test(spdx) ? { expression: spdx } : { license: { id: spdx } };
 
+/** Sealgate's package URL, and the prefix of each component's path. */
+interface Packaging {
+  readonly purl: string;
+  readonly pathPrefix: string;
+}
+
+const debianPackaging = ({ version }: Source): Packaging => ({
+  purl: `pkg:deb/sealgate/sealgate@${encodeURIComponent(version)}`,
+  pathPrefix: '/usr/lib/sealgate/',
+});
+
 export function buildSbom(
   parts: readonly ThirdPartyComponent[],
   direct: readonly string[],
   source: Source,
+  { purl, pathPrefix }: Packaging = debianPackaging(source),
 ): Sbom {
-  const purl = `pkg:deb/sealgate/sealgate@${encodeURIComponent(source.version)}`;
   const component: Component = {
     'bom-ref': purl,
     type: 'application',
@@ -80,7 +91,7 @@ export function buildSbom(
       licenses: [toLicence(licence)],
       ...(sha512 && { hashes: [{ alg: 'SHA-512', content: sha512 }] }),
       ...(sha256 && { hashes: [{ alg: 'SHA-256', content: sha256 }] }),
-      properties: paths.map((path) => ({ name: 'sealgate:path', value: `/usr/lib/sealgate/${path}` })),
+      properties: paths.map((path) => ({ name: 'sealgate:path', value: pathPrefix + path })),
     }),
   );
   return {

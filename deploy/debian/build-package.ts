@@ -24,20 +24,19 @@ import { writeCommandDocumentation, writeDocumentation } from './documentation.t
 import { copyNpmPackages } from './npm-packages.ts';
 import { buildCleanCopy, buildInCheckout, installProgram } from './program.ts';
 import { type Build, buildStatement, statementPath, toolVersions, writeProvenance } from './provenance.ts';
-import { ROOT } from './run-tool.ts';
-import { resolveSource, type Source } from './source.ts';
+import { ROOT, requireTools, type Tools } from './run-tool.ts';
+import { resolveSource, type Source, type SourceOptions } from './source.ts';
 import { normaliseTree, writeTreeFile } from './tree.ts';
 import { type SystemFile, systemFiles } from './units/system-files.ts';
 
-export interface PackageOptions {
-  /** Package an earlier commit instead of the working tree. */
-  readonly commit?: string;
-  readonly version?: string;
+export interface PackageOptions extends SourceOptions {
   /** Default: `.build/packages`, or `.build/packages/quick`. */
   readonly out?: string;
   /** For tests: builds the same files in seconds, with minimal compression and cached npm packages. */
   readonly quick?: boolean;
 }
+
+export const PACKAGE_TOOLS: Tools = { git: 'git', npm: 'npm', 'c++': 'g++', 'dpkg-shlibdeps': 'dpkg-dev' };
 
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' };
 const SCRIPT_DIR = import.meta.dirname;
@@ -87,6 +86,7 @@ const sbomPath = (file: string): string => `${file}.cdx.json`;
 
 /** Builds the package unconditionally and returns its path. */
 export function buildPackage(options: PackageOptions): string {
+  requireTools(PACKAGE_TOOLS);
   const source = resolveSource(options);
   const file = packagePath(options, source);
   const build = describeBuild(options, source);

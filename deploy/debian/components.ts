@@ -68,6 +68,26 @@ function describePublicRoots(sources: string): ThirdPartyComponent[] {
   ];
 }
 
+/** What the lockfile says about a package, whether it is installed or not. */
+export function describeLockedPackage(lockfile: Lockfile, folder: string): ThirdPartyComponent {
+  if (!lockfile[folder]) throw new Error(`${folder} is not in the lockfile`);
+  const { version, integrity = '' } = lockfile[folder];
+  const name = packageName(folder);
+  const purl = `pkg:npm/${name.replace('@', '%40')}@${encodeURIComponent(version)}`;
+  return {
+    ref: purl,
+    purl,
+    name,
+    version,
+    licence: packageLicence(lockfile, folder),
+    type: name.startsWith('@fontsource/') ? 'data' : 'library',
+    text: '',
+    sha512: Buffer.from(/sha512-(\S+)/.exec(integrity)?.[1] ?? '', 'base64').toString('hex'),
+    paths: [],
+    dependencies: [],
+  };
+}
+
 /**
  * `direct` holds the `ref` of each component that Sealgate itself depends on or bundles. `sources` must contain the
  * lockfile and its installed packages.
@@ -78,27 +98,17 @@ export function findComponents(
 ): { parts: ThirdPartyComponent[]; direct: string[] } {
   const lockfile = readLockfile(sources);
   const parts = new Map<string, ThirdPartyComponent>();
-  const toRef = (folder: string): string => {
-    if (!lockfile[folder]) throw new Error(`${folder} is not in the lockfile`);
-    return `pkg:npm/${packageName(folder).replace('@', '%40')}@${encodeURIComponent(lockfile[folder].version)}`;
-  };
+  const toRef = (folder: string): string => describeLockedPackage(lockfile, folder).ref;
   const add = (root: string, folder: string, path: string, dependencies: readonly string[]): string => {
-    const ref = toRef(folder);
-    const { version, integrity = '' } = lockfile[folder]!;
-    const licence = packageLicence(lockfile, folder);
+    const locked = describeLockedPackage(lockfile, folder);
+    const { ref, version, licence } = locked;
     const installedVersion = JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8')).version;
     if (installedVersion !== version)
       throw new Error(`${folder} is ${installedVersion}, and the lockfile says ${version}`);
     const existing = parts.get(ref);
     parts.set(ref, {
-      ref,
-      purl: ref,
-      name: packageName(folder),
-      version,
-      licence,
-      type: packageName(folder).startsWith('@fontsource/') ? 'data' : 'library',
+      ...locked,
       text: readLicenceText(join(root, folder), licence),
-      sha512: Buffer.from(/sha512-(\S+)/.exec(integrity)?.[1] ?? '', 'base64').toString('hex'),
       paths: [...new Set([...(existing?.paths ?? []), path])],
       dependencies: [...new Set([...(existing?.dependencies ?? []), ...dependencies])].sort(),
     });

@@ -1,4 +1,4 @@
-/** Populates `/usr/lib/sealgate/node_modules` with the locked packages that the program needs, minus unused files. */
+/** Populates the `node_modules` of the Debian package and the npm package with the locked packages that the program needs, minus unused files. */
 import { createHash } from 'node:crypto';
 import {
   copyFileSync,
@@ -14,27 +14,30 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { listPackageFolders } from './components.ts';
-import { findRequiredPackages, readLockfile } from './lockfile.ts';
+import { findRequiredPackages, type Lockfile, readLockfile } from './lockfile.ts';
 import { ROOT, runTool } from './run-tool.ts';
 
 const ADDON = join(ROOT, 'node/pki/hsm/addon.ts');
 const NODE_PACKAGE = `node-linux-${process.arch}`;
 
 /** Relative to `node_modules`. */
-const EXCLUDED_PATTERNS = [
+const UNUSED_FILES = [
   '.*', // npm's links to executables, and its metadata.
   '**/node_modules/.bin',
   `${NODE_PACKAGE}/{include,share}`,
   // Upstream development files.
   '**/.{eslintrc*,npmignore,git*}',
   '{@fastify/*,fastify,pino}/{test,integration,index.html}',
-  // Binaries for other platforms.
-  `classic-level/prebuilds/!(linux-${process.arch})`,
-  'classic-level/prebuilds/*/*.musl.node',
   // `readSlice` in node/formats/pdf/text/typeface.ts reads only two weights, in WOFF.
   '@fontsource/*/{*.css,scss}',
   '@fontsource/*/files/!(*-[47]00-*.woff)',
 ];
+const OTHER_PLATFORMS = [
+  `classic-level/prebuilds/!(linux-${process.arch})`,
+  'classic-level/prebuilds/*/*.musl.node',
+];
+
+const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
 
 /** npm verifies each tarball against the hash in the lockfile. Install scripts are disabled. */
 export function installNpmPackages(folder: string, ...args: string[]): void {
@@ -78,7 +81,6 @@ function ensureCache(): string {
 /** Compiles the PKCS#11 add-on as `sealgate hsm build` does, then removes unneeded files. */
 function compileAndPrune(sources: string, program: string): void {
   const modules = join(program, 'node_modules');
-  const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
   const lockfile = readLockfile(sources);
   if (lockfile['node_modules/pkcs11js']) {
     copyFileSync(ADDON, join(program, 'addon.mts')); // It resolves the package relative to its own location.
@@ -88,9 +90,16 @@ function compileAndPrune(sources: string, program: string): void {
     runTool(program, 'strip', '--strip-unneeded', file);
     remove(join(program, 'addon.mts'));
   }
+  pruneNpmPackages(lockfile, program, OTHER_PLATFORMS);
+}
+
+/** Removes the packages and files that the program does not use, and whatever matches `excluded`. */
+export function pruneNpmPackages(lockfile: Lockfile, program: string, excluded: readonly string[]): void {
+  const modules = join(program, 'node_modules');
+  for (const path of globSync(excluded, { cwd: modules })) remove(join(modules, path));
   const needed = findRequiredPackages(lockfile, program);
   for (const folder of listPackageFolders(program)) if (!needed.has(folder)) remove(join(program, folder));
-  for (const path of globSync(EXCLUDED_PATTERNS, { cwd: modules })) remove(join(modules, path));
+  for (const path of globSync(UNUSED_FILES, { cwd: modules })) remove(join(modules, path));
   for (const path of globSync(['@*', '**/node_modules'], { cwd: modules }))
     if (readdirSync(join(modules, path)).length === 0) rmdirSync(join(modules, path));
   const executables = ['-type', 'f', '-perm', '/111', '!', '-path', `./${NODE_PACKAGE}/bin/node`];

@@ -9,7 +9,7 @@ import { ROOT, runTool } from './run-tool.ts';
 import type { Source } from './source.ts';
 
 export interface Build {
-  /** `debian-package`, `container-image`, `disk-image`. */
+  /** `npm-package`, `debian-package`, `container-image`, `disk-image`. */
   readonly kind: string;
   readonly source: Source;
   /** Build parameters other than the source. */
@@ -52,7 +52,12 @@ export function buildStatement(
     predicate: {
       buildDefinition: {
         buildType: `urn:sealgate:build:${kind}:1`,
-        externalParameters: { version: source.version, uncommittedChanges: source.dirty, ...parameters },
+        externalParameters: {
+          version: source.version,
+          uncommittedChanges: source.dirty,
+          ...(source.trial && { trial: true }),
+          ...parameters,
+        },
         internalParameters: { sourceDateEpoch: source.epochSeconds, architecture: process.arch },
         resolvedDependencies: [
           { name: 'sealgate', digest: { gitCommit: source.commit } },

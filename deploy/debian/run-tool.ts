@@ -5,12 +5,21 @@ import { fileURLToPath } from 'node:url';
 /** The root of this checkout. */
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, '');
 
-/** Fails early if a tool is missing. `packages` maps each program to its Debian package. */
-export function requireTools(packages: Readonly<Record<string, string>>): void {
-  const missing = Object.entries(packages)
+/** Maps each program to its Debian package. */
+export type Tools = Readonly<Record<string, string>>;
+
+/** Says how to install the missing tools. Undefined if none is missing. */
+export function describeMissingTools(tools: Tools): string | undefined {
+  const missing = Object.entries(tools)
     .filter(([program]) => spawnSync('sh', ['-c', 'command -v "$0"', program]).status !== 0)
     .map(([, name]) => name);
-  if (missing.length > 0) throw new Error(`tools are missing: apt-get install ${missing.join(' ')}`);
+  return missing.length > 0 ? `tools are missing: apt-get install ${missing.join(' ')}` : undefined;
+}
+
+/** Fails early if a tool is missing. */
+export function requireTools(tools: Tools): void {
+  const problem = describeMissingTools(tools);
+  if (problem) throw new Error(problem);
 }
 
 /** Returns the tool's standard output and passes its standard error through. Throws if the tool fails. */

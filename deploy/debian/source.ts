@@ -11,6 +11,15 @@ export interface Source {
   /** Unix time: SOURCE_DATE_EPOCH if set, otherwise the commit time. */
   readonly epochSeconds: number;
   readonly version: string;
+  /** Built by `npm run release -- --trial`, and therefore never signed. */
+  readonly trial?: boolean;
+}
+
+export interface SourceOptions {
+  /** Build an earlier commit instead of the working tree. */
+  readonly commit?: string;
+  readonly version?: string;
+  readonly trial?: boolean;
 }
 
 /** A deb-version(7) for a native package. Epochs are not allowed, because the version appears in file names. */
@@ -19,11 +28,12 @@ const DEBIAN_VERSION = /^\d[A-Za-z0-9.+~]*$/;
 /**
  * The version is `RELEASE+COUNT.gHASH`. The commit count always increases, even if two commits have the same timestamp.
  * Uncommitted changes add `.dirty`, which sorts after the commit and before the next one. A prerelease such as `1.0.0-dev`
- * becomes `1.0.0~dev`, which dpkg sorts before `1.0.0`.
+ * becomes `1.0.0~dev`, which dpkg sorts before `1.0.0`. Only `npm run release` passes the plain `1.0.0` as `version`, so
+ * other builds never take a release's number.
  *
  * Without `commit`, the source is the working tree.
  */
-export function resolveSource(options: { commit?: string; version?: string } = {}, root = ROOT): Source {
+export function resolveSource(options: SourceOptions = {}, root = ROOT): Source {
   const git = (...args: string[]): string => runTool(root, 'git', ...args).trim();
   const commit = git('rev-parse', '--verify', '--end-of-options', `${options.commit ?? 'HEAD'}^{commit}`);
   const dirty = options.commit === undefined && git('status', '--porcelain', '--untracked-files=all') !== '';
@@ -43,5 +53,5 @@ export function resolveSource(options: { commit?: string; version?: string } = {
     throw new Error(
       `${version} is not a valid version: it must start with a digit and contain only letters, digits and . + ~`,
     );
-  return { commit, dirty, epochSeconds, version };
+  return { commit, dirty, epochSeconds, version, trial: options.trial };
 }

@@ -1,8 +1,13 @@
-/** `npm run disk-image -- [--package FILE] [--out FOLDER] [--quick]`. The last line of output is the image's path. */
+/** `npm run disk-image -- [--package FILE] [--out FOLDER] [--compress] [--quick]`. The last line of output is the image's path. */
 import { parseArgs } from 'node:util';
 import { buildDiskImage } from './build-disk-image.ts';
 
 const { values } = parseArgs({
-  options: { package: { type: 'string' }, out: { type: 'string' }, quick: { type: 'boolean' } },
+  options: {
+    package: { type: 'string' },
+    out: { type: 'string' },
+    compress: { type: 'boolean' },
+    quick: { type: 'boolean' },
+  },
 });
 console.log(await buildDiskImage(values));

@@ -30,6 +30,7 @@ interface Statement {
       readonly externalParameters: {
         readonly version: string;
         readonly uncommittedChanges: boolean;
+        readonly trial?: boolean;
         readonly quick?: boolean;
         readonly scriptsSha256?: string;
       };
@@ -63,11 +64,11 @@ function findFileProblems(folder: string, hashes: Hashes): string[] {
     if (!existsSync(join(folder, name))) return `${name}: no such file`;
     return sha256File(join(folder, name)) === hash ? [] : `${name}: does not match ${SUMS_FILE}`;
   });
-  const unlisted = readdirSync(folder).filter((name) => name.startsWith('sealgate_') && !hashes.has(name));
+  const unlisted = readdirSync(folder).filter((name) => /^sealgate[-_]\d/.test(name) && !hashes.has(name));
   return [...changed, ...unlisted.map((name) => `${name}: not listed in ${SUMS_FILE}`)];
 }
 
-function readBuild(folder: string, file: string, hashes: Hashes) {
+function readBuild(folder: string, file: string, hashes: Hashes, allowTrial: boolean) {
   const { subject, predicate } = JSON.parse(readFileSync(join(folder, file), 'utf8')) as Statement;
   const { externalParameters: parameters, resolvedDependencies: inputs } = predicate.buildDefinition;
   const name = subject[0]?.name;
@@ -80,6 +81,9 @@ function readBuild(folder: string, file: string, hashes: Hashes) {
       .filter((input) => input.name.endsWith('.deb') && differs(input))
       .map((input) => `${name}: built from a package that is not in this release (${input.name})`),
     ...(parameters.uncommittedChanges ? [`${name}: built with uncommitted changes`] : []),
+    ...(parameters.trial && !allowTrial
+      ? [`${name}: built with --trial, which skips the checks of a release`]
+      : []),
     ...(parameters.quick ? [`${name}: built with --quick, which is for tests`] : []),
     ...(parameters.scriptsSha256 ? [`${name}: built with --commit, which is for tests`] : []),
   ];
@@ -93,7 +97,7 @@ function readBuild(folder: string, file: string, hashes: Hashes) {
 }
 
 /** Throws `ReleaseError`. */
-export function checkRelease(folder: string): Release {
+export function checkRelease(folder: string, { allowTrial = false } = {}): Release {
   const sumsFile = join(folder, SUMS_FILE);
   if (!existsSync(sumsFile)) throw new ReleaseError(`${sumsFile}: no such file; build the release first`);
   const sums = readFileSync(sumsFile, 'utf8');
@@ -102,7 +106,7 @@ export function checkRelease(folder: string): Release {
 
   const files = [...hashes.keys()];
   const statements = files.filter((name) => name.endsWith(statementPath('')));
-  const builds = statements.map((file) => readBuild(folder, file, hashes));
+  const builds = statements.map((file) => readBuild(folder, file, hashes, allowTrial));
   const described = new Set(builds.flatMap((build) => build.files));
   const isMixed = new Set(builds.map(({ version, commit }) => `${version} ${commit}`)).size > 1;
   const origins = builds.map(

@@ -57,7 +57,7 @@ if (typeof key !== 'string' || key === '' || Object.keys(unknown).length > 0 || 
 }
 requireTools({ gpg: 'gnupg' });
 try {
-  signRelease(resolve(positionals[0] ?? join(ROOT, '.build/packages')), key);
+  signRelease(resolve(positionals[0] ?? join(ROOT, '.build/release')), key);
 } catch (error) {
   if (!(error instanceof ReleaseError)) throw error;
   console.error(`${error.message}\nNothing was signed.`);

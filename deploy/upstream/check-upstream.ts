@@ -3,6 +3,7 @@ import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { checkEndOfLife } from './end-of-life.ts';
 import { checkEtcd } from './etcd.ts';
 import { type Finding, formatFinding, type Status } from './findings.ts';
 import { checkPackages } from './packages.ts';
@@ -21,8 +22,9 @@ const CHECKS: readonly Check[] = [
   // Some package has a new version almost every day, and the tests of a release take longer than that.
   { name: 'packages', run: checkPackages, blocksOn: ['not checked'] },
   { name: 'roots', run: checkRoots, blocksOn: ['outdated', 'not checked'] },
-  // The etcd binary comes from Debian or from the operator, so it never blocks a release.
-  { name: 'etcd', run: checkEtcd, blocksOn: [] },
+  // The etcd binary comes from Debian or from the operator, so an old one does not block a release.
+  { name: 'etcd', run: checkEtcd, blocksOn: ['not checked'] },
+  { name: 'end-of-life', run: checkEndOfLife, blocksOn: ['outdated', 'not checked'] },
   { name: 'smoke', run: runSmokeTests, blocksOn: ['failed', 'not checked'] },
 ];
 const NAMES = CHECKS.map(({ name }) => name);
@@ -52,8 +54,7 @@ for (const { name, run, blocksOn } of CHECKS) {
   const findings = await run({ scratch, gitHost });
   console.log(`${findings.map(formatFinding).join('\n')}\n`);
   if (findings.some(({ status }) => blocksOn.includes(status))) blocking.push(name);
-  else if (findings.some(({ status }) => status === 'outdated' || status === 'not checked'))
-    toReview.push(name);
+  else if (findings.some(({ status }) => status === 'outdated')) toReview.push(name);
 }
 if (skipped.length > 0) console.log(`Skipped: ${skipped.join(', ')}`);
 if (toReview.length > 0) console.log(`To review: ${toReview.join(', ')}`);

@@ -13,7 +13,7 @@ const NEWEST_SUPPORTED_LINE = 26;
 
 const pinnedVersion = (name: string): string =>
   JSON.parse(readFileSync('package.json', 'utf8')).optionalDependencies[name];
-const bundledLine = (): string => pinnedVersion(LOCAL_PACKAGE).split('.')[0]!;
+export const bundledLine = (): string => pinnedVersion(LOCAL_PACKAGE).split('.')[0]!;
 
 export function checkRuntime(sources: Sources): Promise<Finding[]> {
   const compare = (name: string, versions: readonly string[]): Result =>

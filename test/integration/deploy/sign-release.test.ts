@@ -141,6 +141,8 @@ describe('a folder is not a release', () => {
   );
   refuses('with two commits', rebuilt({ source: { ...source, commit: 'HEAD' } }), /different commits/);
   refuses('with two versions', rebuilt({ source: { ...source, version: '1.1' } }), /raw: version 1.1/);
+  refuses('with a trial build', rebuilt({ source: { ...source, trial: true } }), /raw: built with --trial/);
+  refuses('if an npm package is not listed', added('sealgate-1.0.tgz'), /tgz: not listed/);
   refuses('with a quick build', rebuilt({ parameters: { quick: true } }), /raw: built with --quick/);
   refuses(
     'with an earlier commit',

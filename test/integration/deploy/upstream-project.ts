@@ -8,7 +8,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import type { TestContext } from 'node:test';
 import { PATCH_RECOMMENDED } from '#consensus/etcd/version-rules.ts';
+import { SUITE } from '../../../deploy/debian/debian-release.ts';
 
+export const END_OF_LIFE_FILE = 'deploy/upstream/end-of-life.json';
 export const ETCD_VERSIONS = [...PATCH_RECOMMENDED].map(([minor, patch]) => `3.${minor}.${patch}`);
 
 export async function upstreamProject(test: TestContext) {
@@ -93,13 +95,17 @@ export async function upstreamProject(test: TestContext) {
   write('fakes/etcd', `#!/bin/sh\necho etcd Version: ${ETCD_VERSIONS[0]}\n`);
   for (const file of ['snapshot.json', 'tls-snapshot.json'])
     write(`node/admin/features/pki/public-roots/${file}`, { version: '3.131' });
+  write(END_OF_LIFE_FILE, { 'Node.js 24': '2999-01-01', [`Debian ${SUITE}`]: '2999-01-01' });
   await run('npm', ['install', '--package-lock-only']);
 
   return {
     packages,
     tags,
     smokeScripts,
+    folder,
+    url,
     write,
+    run,
     dropConnections(): void {
       isDown = true;
     },

@@ -1,7 +1,8 @@
 /** `npm run upstream` with the real npm and git, against a local server. Nothing here depends on the date. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ETCD_VERSIONS, upstreamProject } from './upstream-project.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { END_OF_LIFE_FILE, ETCD_VERSIONS, upstreamProject } from './upstream-project.ts';
 
 function assertReport(
   { code, output }: { code: unknown; output: string },
@@ -83,7 +84,17 @@ describe('the upstream check', () => {
       `${ETCD_VERSIONS[0]} → ${patched}`,
       'outdated newest known line',
       'outdated installed here: etcd 3.4.23',
-      'Skipped: runtime, packages, roots, smoke\nTo review: etcd',
+      'Skipped: runtime, packages, roots, end-of-life, smoke\nTo review: etcd',
+    ]);
+  });
+
+  it('fails if support for Node.js or Debian ends soon, or its end is unknown', async (test) => {
+    const project = await upstreamProject(test);
+    const soon = new Date(Date.now() + 170 * DAY_MS).toISOString().slice(0, 10);
+    project.write(END_OF_LIFE_FILE, { 'Node.js 24': soon });
+    assertReport(await project.check('end-of-life'), 1, [
+      `outdated Node.js 24: supported until ${soon}`,
+      'not checked Debian',
     ]);
   });
 
@@ -108,8 +119,8 @@ describe('the upstream check', () => {
     const project = await upstreamProject(test);
     project.dropConnections();
     const result = await project.check();
-    assertReport(result, 1, ['To review: etcd', 'Blocks a release: runtime, packages, roots, smoke']);
-    assert.doesNotMatch(result.output, /^ (current|held|passed)/m);
+    assertReport(result, 1, ['Blocks a release: runtime, packages, roots, etcd, smoke']);
+    assert.doesNotMatch(result.output, /^ (current|held|passed)(?!.*supported until)/m);
   });
 
   it('rejects an unknown check or option', async (test) => {

@@ -98,7 +98,13 @@ export const UNPACKED = {
   },
 } as const;
 
-export type PackageName = keyof typeof INSTALLED | keyof typeof UNPACKED | 'rclone';
+/** Programs that Debian 12 lacks or has in too old a version. Without one, its tests are skipped, and say so. */
+const FROM_CONDA_FORGE = {
+  actionlint: ['actionlint', 'shellcheck'],
+  rclone: ['rclone>=1.66'], // For its S3 server.
+} as const;
+
+export type PackageName = keyof typeof INSTALLED | keyof typeof UNPACKED | keyof typeof FROM_CONDA_FORGE;
 
 function isFound(program: string): boolean {
   if (program.startsWith('/')) return existsSync(program);
@@ -140,15 +146,15 @@ export function ensurePackages(packages: readonly PackageName[]): void {
     console.log(`Unpacking the Debian package ${name} for the tests …`);
     unpackDebianPackage(name, `.build/${name}`, prefersBackport);
   }
-  if (packages.includes('rclone')) ensureRclone();
+  for (const [name, specs] of Object.entries(FROM_CONDA_FORGE))
+    if (packages.some((required) => required === name)) ensureFromCondaForge(name, specs);
 }
 
-/** The S3 server of the tests. Debian 12's rclone has none; without it those tests are skipped, and say so. */
-function ensureRclone(): void {
-  if (existsSync('.build/rclone/bin/rclone') || !isFound('micromamba')) return;
-  console.log('Installing rclone from conda-forge for the tests …');
+function ensureFromCondaForge(name: string, specs: readonly string[]): void {
+  if (existsSync(`.build/${name}/bin/${name}`) || !isFound('micromamba')) return;
+  console.log(`Installing ${name} from conda-forge for the tests …`);
   const channel = ['--override-channels', '-c', 'conda-forge'];
-  const args = ['create', '-y', '-q', '-p', `${process.cwd()}/.build/rclone`, ...channel, 'rclone>=1.66'];
+  const args = ['create', '-y', '-q', '-p', `${process.cwd()}/.build/${name}`, ...channel, ...specs];
   if (spawnSync('micromamba', args, { stdio: ['ignore', 'ignore', 'inherit'] }).status !== 0)
-    console.log('rclone could not be installed: the tests of backups to S3 are skipped.');
+    console.log(`${name} could not be installed: the tests that need it are skipped.`);
 }

@@ -69,6 +69,7 @@ export const SUITES: readonly Suite[] = [
       ...PEERS,
       ...SAMBA,
       'acl',
+      'actionlint',
       'c-icap',
       'libc-icap-mod-virus-scan',
       'rspamd',

@@ -4,16 +4,25 @@
  * @story
  */
 import assert from 'node:assert/strict';
-import { globSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import type { Sbom } from '../../../deploy/debian/bill-of-materials.ts';
+import { listPackageFolders } from '../../../deploy/debian/components.ts';
+import { packageName, readLockfile } from '../../../deploy/debian/lockfile.ts';
+import { buildTarball } from '../../../deploy/npm/build-tarball.ts';
 import { folder, install, npm, protectsMail } from './installed-package.ts';
 
+const readJson = (...path: string[]) => JSON.parse(readFileSync(join(...path), 'utf8'));
+
 describe('the package', () => {
+  const installed = join(folder, 'node_modules/sealgate');
+  let tarball: string;
+
   it('contains the program and the licences of everything in it', () => {
-    npm('.', 'pack', '--pack-destination', folder);
-    install(join(folder, globSync('*.tgz', { cwd: folder })[0]!));
-    const files = globSync('**/*.*', { cwd: join(folder, 'node_modules/sealgate') });
+    tarball = buildTarball({ out: folder, version: '1', repository: 'https://git.example/owner/name' });
+    install(tarball);
+    const files = globSync('**/*.*', { cwd: installed, exclude: ['node_modules'] });
     for (const wanted of ['dist/main.js', 'dist/licenses.md', 'admin-ui/dist/licenses.md'])
       assert.ok(files.includes(wanted), wanted);
     assert.deepEqual(
@@ -23,6 +32,31 @@ describe('the package', () => {
       [],
     );
     assert.match(npm(folder, 'exec', '--offline', '--', 'sealgate', '--version'), /^\d+\.\d+\.\d+/);
+  });
+
+  it('installs the versions in the lockfile, as its bill of materials says', () => {
+    const lockfile = readLockfile('.');
+    const { components }: Sbom = readJson(`${tarball}.cdx.json`);
+    const described = components.map(({ name, version }) => `${name} ${version}`);
+    const fetched = listPackageFolders(folder).filter((path) => !path.startsWith('node_modules/sealgate'));
+    assert.deepEqual(fetched.map(packageName), [`node-linux-${process.arch}`, 'pkcs11js']);
+    const bundled = listPackageFolders(installed);
+    for (const path of [...bundled, ...fetched]) {
+      const { version } = readJson(fetched.includes(path) ? folder : installed, path, 'package.json');
+      assert.equal(version, lockfile[path]?.version, path);
+      assert.ok(described.includes(`${packageName(path)} ${version}`), path);
+    }
+    const paths = components.flatMap(({ properties = [] }) => properties.map(({ value }) => value));
+    assert.deepEqual(
+      paths.filter((path) => !existsSync(join(installed, path))),
+      [],
+    );
+  });
+
+  it('can be published with provenance, unlike the checkout', () => {
+    const manifest = readJson(installed, 'package.json');
+    assert.deepEqual([manifest.private, readJson('package.json').private], [undefined, true]);
+    assert.equal(manifest.repository.url, 'git+https://git.example/owner/name.git');
   });
 
   it('runs as another user, and protects mail', protectsMail);
