@@ -1,6 +1,8 @@
 /** What `npm run release` refuses, in a scratch project. None of these tests gets as far as a build. */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { canBuildDiskImage } from '../../../deploy/disk-image/build-disk-image.ts';
@@ -9,7 +11,18 @@ import { upstreamProject } from './upstream-project.ts';
 
 const SCRIPT = resolve('deploy/release/make-release.ts');
 const NOTES = 'docs/releases/1.2.3.md';
-const UNUSED_TOOLS = ['c++', 'dpkg-shlibdeps', 'mcopy', 'mmdebstrap', 'sfdisk', 'skopeo', 'umoci', 'zstd'];
+/** They exist, and fail when they are run. */
+const FAILING_TOOLS = [
+  'c++',
+  'dpkg-shlibdeps',
+  'mcopy',
+  'mmdebstrap',
+  'npm',
+  'sfdisk',
+  'skopeo',
+  'umoci',
+  'zstd',
+];
 
 /** A clean checkout that is ready to be released as 1.2.3. */
 async function releasableProject(test: TestContext) {
@@ -23,7 +36,7 @@ async function releasableProject(test: TestContext) {
   write('CHANGELOG.md', `# Changelog\n\n## 1.2.3\n\n[Release notes](${NOTES})\n\n## 1.2.2\n`);
   write(NOTES, '# Sealgate 1.2.3\n');
   write('.gitignore', '.build\n.npm\n');
-  for (const tool of UNUSED_TOOLS) write(`fakes/${tool}`, '#!/bin/sh\nexit 1\n');
+  for (const tool of FAILING_TOOLS) write(`fakes/${tool}`, '#!/bin/sh\nexit 1\n');
   await run('git', ['init']);
   await run('git', ['add', '.']);
   await run('git', ['-c', 'user.name=a', '-c', 'user.email=a@b.example', 'commit', '-m', 'x']);
@@ -92,11 +105,13 @@ describe('npm run release', () => {
     assert.equal(existsSync(join(project.folder, '.build')), false);
   });
 
-  it('prints its usage for an unknown option, and for a trial build of a tag', async (test) => {
-    const { run } = await upstreamProject(test);
+  it('prints its usage for an unknown option, and for a trial build of a tag', () => {
     for (const args of [['--force'], ['--trial', '--tag', 'v1.2.3']]) {
-      const { code, output } = await run(process.execPath, [SCRIPT, ...args]);
-      assert.deepEqual([code, output.slice(0, 6)], [2, 'Usage:']);
+      const { status, stderr } = spawnSync(process.execPath, [SCRIPT, ...args], {
+        cwd: tmpdir(),
+        encoding: 'utf8',
+      });
+      assert.deepEqual([status, stderr.slice(0, 6)], [2, 'Usage:']);
     }
   });
 });

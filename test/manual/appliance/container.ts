@@ -1,6 +1,6 @@
 /**
  * Uses the container image and its compose file as docs/install/container.md describes. Run manually: it takes minutes
- * and needs root, mmdebstrap, umoci, skopeo, podman, runc, curl and Postfix's smtp-sink.
+ * and needs root, mmdebstrap, umoci, skopeo, podman, runc, curl, poppler-utils and Postfix's smtp-sink.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawnSync } from 'node:child_process';
@@ -17,6 +17,7 @@ import type { Sbom } from '../../../deploy/debian/bill-of-materials.ts';
 import { containerMail, curl, WAIT_MS } from './container-mail.ts';
 import { containerNetwork, RANGE, ROUTER } from './container-network.ts';
 import { COMPOSE_FILE, composeServices, containerServices, type Ended } from './container-services.ts';
+import { PICTURE_MAIL, PICTURE_RULE } from './picture-mail.ts';
 
 /** Built once and cached. */
 const DEBIAN = '.build/container-debian.tar';
@@ -192,13 +193,19 @@ describe('the container image', { timeout: 3_600_000 }, () => {
     const published = attempt(
       FIRST,
       publish,
-      JSON.stringify({ ...rules, rules: [CONTENT_RULE, ...rules.rules] }),
+      JSON.stringify({ ...rules, rules: [CONTENT_RULE, PICTURE_RULE, ...rules.rules] }),
     );
     assert.equal(published.status, 0, published.stdout + published.stderr);
     const { stdout, stderr } = attempt(FIRST, 'sealgate policy explain --message -', DOCUMENT_MAIL);
     assert.match(stdout + stderr, /found in the PDF/);
     assert.equal(send(mailServer, FIRST, 'out', '', 2525, DOCUMENT_MAIL).stderr, '');
     await succeeds(FIRST, "sealgate quarantine list | grep 'found in the PDF'");
+  });
+
+  it('reads pictures with Tesseract in a sandbox', async () => {
+    assert.equal(send(mailServer, FIRST, 'out', '', 2525, PICTURE_MAIL).stderr, '');
+    await succeeds(FIRST, "sealgate quarantine list | grep 'found in the picture'");
+    assert.doesNotMatch(services.logs(FIRST), /OCR is off|OCR without a sandbox/);
   });
 
   it('trusts the public roots, imports a file, erases an address, and refuses to reboot its host', async () => {

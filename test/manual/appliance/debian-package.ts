@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { ensureDebianPackage } from '../../../deploy/debian/build-package.ts';
 import { type InstalledGateway, installedGateway, type MailCounts, REAL_MAIL } from './installed-gateway.ts';
-import { FIRST_RELEASE, LAST_RELEASE, releasedPackage } from './releases.ts';
+import { RELEASES, releasedPackage } from './releases.ts';
 
 const OUTSIDE = 2526;
 const SETTINGS = `node: gateway-1\n${REAL_MAIL}`;
@@ -28,7 +28,7 @@ async function mailsGoOn(): Promise<void> {
   await gateway.says(`test $(${count}) -ge ${goal} && echo reached`, /reached/);
 }
 
-for (const release of [FIRST_RELEASE, LAST_RELEASE] as const)
+for (const release of RELEASES)
   describe(`the Debian package over ${release}`, { timeout: 3_600_000 }, () => {
     before(async () => {
       gateway = await installedGateway();

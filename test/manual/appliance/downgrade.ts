@@ -7,7 +7,7 @@ import { until } from '#test/support/gateway/until.ts';
 import { ensureDebianPackage } from '../../../deploy/debian/build-package.ts';
 import { resolveSource } from '../../../deploy/debian/source.ts';
 import { type DebianMachine, debianMachine } from './debian-machine.ts';
-import { FIRST_RELEASE, LAST_RELEASE, releasedPackage } from './releases.ts';
+import { FIRST_RELEASE, RELEASES, releasedPackage } from './releases.ts';
 
 const READY_MS = 300_000;
 const REFUSED = /The older version may be unable to read its data/;
@@ -26,8 +26,7 @@ describe('an older package', { timeout: 3_600_000 }, () => {
 
   before(async () => {
     const packages = {
-      first: releasedPackage(FIRST_RELEASE),
-      last: releasedPackage(LAST_RELEASE),
+      ...Object.fromEntries(RELEASES.map((release) => [release, releasedPackage(release)])),
       today: ensureDebianPackage({ quick: true }),
       renamed: ensureDebianPackage({ quick: true, version: `${version}.1` }),
     };
@@ -38,7 +37,7 @@ describe('an older package', { timeout: 3_600_000 }, () => {
   after(() => machine?.remove());
 
   it('from the first release starts and serves its admin UI', async () => {
-    install('first');
+    install(FIRST_RELEASE);
     await ready();
     assert.match(run('curl --silent --fail http://127.0.0.1:8080/'), /<script/);
   });
@@ -46,7 +45,7 @@ describe('an older package', { timeout: 3_600_000 }, () => {
   it('is refused after an upgrade, and the gateway runs again', async () => {
     install('renamed');
     await ready();
-    for (const release of ['first', 'last']) {
+    for (const release of RELEASES) {
       assert.throws(() => install(release), REFUSED);
       await ready();
     }

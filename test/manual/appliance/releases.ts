@@ -7,19 +7,20 @@ import { ensureDebianPackage } from '../../../deploy/debian/build-package.ts';
 /** It runs as one service, and has no packaging of its own. */
 export const FIRST_RELEASE = '33c3f97';
 export const LAST_RELEASE = '8021e53';
+export const RELEASES = [FIRST_RELEASE, 'faa2ebf', LAST_RELEASE];
 
 const run = (cwd: string, program: string, ...args: string[]): unknown =>
   execFileSync(program, args, { cwd, stdio: ['ignore', 'ignore', 'inherit'] });
 
-/** A checkout of the last release, with its npm packages. */
-export function releasedTree(): string {
-  const tree = resolve('.build/releases', LAST_RELEASE);
+/** A checkout of a release, with its npm packages. */
+function releasedTree(release: string): string {
+  const tree = resolve('.build/releases', release);
   if (existsSync(tree)) return tree;
   const scratch = `${tree}.new`;
   rmSync(scratch, { recursive: true, force: true });
   mkdirSync(scratch, { recursive: true });
   run('.', 'git', 'clone', '--quiet', '--shared', '--no-checkout', '.', scratch);
-  run(scratch, 'git', 'checkout', '--quiet', '--detach', LAST_RELEASE);
+  run(scratch, 'git', 'checkout', '--quiet', '--detach', release);
   run(scratch, process.execPath, 'deploy/run.mjs', '--eval', ''); // Its launcher installs the packages.
   renameSync(scratch, tree);
   return tree;
@@ -27,7 +28,7 @@ export function releasedTree(): string {
 
 /** The last release on the Node.js of its own lockfile. It does not start on later ones. */
 export function releasedProgram(): { node: string; main: string } {
-  const tree = releasedTree();
+  const tree = releasedTree(LAST_RELEASE);
   return {
     node: join(tree, `node_modules/node-linux-${process.arch}/bin/node`),
     main: join(tree, 'node/main.ts'),
@@ -35,10 +36,10 @@ export function releasedProgram(): { node: string; main: string } {
 }
 
 /** SEALGATE_TEST_RELEASED names a prebuilt package of the first release. */
-export function releasedPackage(release: typeof FIRST_RELEASE | typeof LAST_RELEASE): string {
+export function releasedPackage(release: string): string {
   if (release === FIRST_RELEASE)
     return process.env.SEALGATE_TEST_RELEASED ?? ensureDebianPackage({ commit: release, quick: true });
-  const tree = releasedTree();
+  const tree = releasedTree(release);
   const built = (): string | undefined => globSync(join(tree, '.build/packages/quick/*.deb'))[0];
   if (!built()) run(tree, 'npm', 'run', 'package', '--', '--quick');
   return built()!;

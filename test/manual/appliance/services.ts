@@ -1,9 +1,10 @@
-/** The gateway with each process running as a systemd service under its own user. Needs root, mmdebstrap and systemd-container. */
+/** The gateway with each process running as a systemd service under its own user. Needs root, mmdebstrap, systemd-container and poppler-utils. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { CONTENT_RULE, DOCUMENT_MAIL, mailWith } from '#test/support/gateway/document-mail.ts';
 import { ensureDebianPackage } from '../../../deploy/debian/build-package.ts';
 import { type InstalledGateway, installedGateway, REAL_MAIL } from './installed-gateway.ts';
+import { PICTURE_MAIL, PICTURE_RULE } from './picture-mail.ts';
 
 const EXPOSURE_MAX = 2;
 /** Runs as root, because it installs packages. */
@@ -53,6 +54,7 @@ const RULES = JSON.stringify({
   version: 1,
   rules: [
     CONTENT_RULE,
+    PICTURE_RULE,
     {
       name: 'Verified TLS',
       when: { recipient: 'plain.example' },
@@ -84,7 +86,7 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
 
   before(async () => {
     const file = ensureDebianPackage({ quick: true });
-    gateway = await installedGateway({ more: ['chromium', 'clamav-daemon'] });
+    gateway = await installedGateway({ more: ['chromium', 'clamav-daemon', 'tesseract-ocr'] });
     gateway.install(file);
   });
   after(() => gateway?.remove());
@@ -245,6 +247,13 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     send('bob@partner.example', DOCUMENT_MAIL);
     assert.match(run('sealgate policy explain --message /root/mail'), /found in the PDF/);
     await gateway.says('sealgate quarantine list', /found in the PDF/);
+  });
+
+  it('read pictures with Tesseract in a sandbox, in messages and in dry runs', async () => {
+    send('bob@partner.example', PICTURE_MAIL);
+    assert.match(run('sealgate policy explain --message /root/mail'), /found in the picture/);
+    await gateway.says('sealgate quarantine list', /found in the picture/);
+    assert.doesNotMatch(gateway.journal(), /OCR is off|OCR without a sandbox/);
   });
 
   it("scan messages through the Unix socket of Debian's clamd", async () => {

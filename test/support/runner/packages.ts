@@ -99,7 +99,7 @@ export const UNPACKED = {
 } as const;
 
 /** Programs that Debian 12 lacks or has in too old a version. Without one, its tests are skipped, and say so. */
-const FROM_CONDA_FORGE = {
+export const FROM_CONDA_FORGE = {
   actionlint: ['actionlint', 'shellcheck'],
   rclone: ['rclone>=1.66'], // For its S3 server.
 } as const;

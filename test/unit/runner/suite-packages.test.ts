@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import { describe, it } from 'node:test';
-import { INSTALLED, UNPACKED } from '#test/support/runner/packages.ts';
+import { FROM_CONDA_FORGE, INSTALLED, UNPACKED } from '#test/support/runner/packages.ts';
 import { SUITES, testFiles } from '#test/support/runner/suites.ts';
 import { possiblePrograms, sourcesWithHelpers, spawnedPrograms } from './used-programs.ts';
 
@@ -22,7 +22,7 @@ const NOT_CALLED: Readonly<Record<string, readonly string[]>> = {
   'test/system/': ['test/support/gateway/virus-scanners.ts needs c-icap'],
 };
 
-const PACKAGE_BY_PROGRAM = new Map<string, string>([['rclone', 'rclone']]);
+const PACKAGE_BY_PROGRAM = new Map(Object.keys(FROM_CONDA_FORGE).map((name) => [name, name]));
 for (const [name, paths] of Object.entries(INSTALLED))
   for (const path of paths) PACKAGE_BY_PROGRAM.set(basename(path.replace('/__init__.py', '')), name);
 for (const [name, { program }] of Object.entries(UNPACKED)) PACKAGE_BY_PROGRAM.set(basename(program), name);

@@ -1,6 +1,5 @@
 /** Pictures with Tesseract. Poppler draws their text. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +7,8 @@ import { after, describe, it, type TestContext } from 'node:test';
 import { createDocumentProcesses } from '#node/formats/inspection/document-processes.ts';
 import { extractDocumentText } from '#node/formats/inspection/document-text.ts';
 import { createMessageLimits } from '#node/formats/inspection/limits.ts';
-import { decodeGreyPicture, type GreyPicture, orient } from '#node/formats/pictures/grey-picture.ts';
+import { orient } from '#node/formats/pictures/grey-picture.ts';
+import { drawText } from '#test/support/node/formats/inspection/draw-text.ts';
 import { findings } from '#test/support/node/formats/inspection/messages.ts';
 import {
   attached,
@@ -18,25 +18,6 @@ import {
   REPORT,
 } from '#test/support/node/formats/inspection/picture-messages.ts';
 import { drawPhoto, drawWriting, toJpeg, toPng } from '#test/support/node/formats/inspection/pictures.ts';
-
-/** One point is one pixel. A tab starts the next column. */
-function drawText(width: number, height: number, size: number, lines: readonly string[]): GreyPicture {
-  const content = lines.flatMap((line, row) =>
-    line.split('\t').map((cell, column) => {
-      const position = `${10 + column * size * 10} ${height - (row + 1) * size * 1.6}`;
-      return `BT /F ${size} Tf ${position} Td (${cell}) Tj ET`;
-    }),
-  );
-  const font = '<</Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>>>>>';
-  const objects = [
-    '<</Type/Catalog/Pages 2 0 R>>',
-    '<</Type/Pages/Kids[3 0 R]/Count 1>>',
-    `<</Type/Page/Parent 2 0 R/MediaBox[0 0 ${width} ${height}]/Resources${font}/Contents 4 0 R>>`,
-    `<<>>stream\n${content.join('\n')}\nendstream`,
-  ];
-  const input = `%PDF-1.4\n${objects.map((object, i) => `${i + 1} 0 obj\n${object}\nendobj\n`).join('')}trailer<</Root 1 0 R>>`;
-  return decodeGreyPicture(execFileSync('pdftoppm', ['-gray', '-r', '72', '-'], { input, stdio: 'pipe' }))!;
-}
 
 const TABLE = ['Name\tNumber', 'Jane Smith\tPAT-4410231', 'Omar Khan\tPAT-5578902'];
 const ROWS = drawText(620, 400, 14, TABLE);
