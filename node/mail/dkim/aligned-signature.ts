@@ -5,7 +5,6 @@
  * The signing domain must be the From domain or a parent of it. A subdomain, which DMARC's relaxed alignment allows, is often
  * delegated to a mailing service.
  */
-import { Readable } from 'node:stream';
 import { canonicalDomain, getDomain } from '#domain/formats/address/address.ts';
 import { fieldsNamed } from '#domain/formats/mime/header.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
@@ -34,11 +33,9 @@ export async function findAlignedSignature(
   fetch: Pick<FetchPort, 'resolveRecords'>,
 ): Promise<AlignedSignature> {
   if (fieldsNamed(entity.header, 'dkim-signature').length === 0) return { fault: 'dkim-missing' };
-  const { dkimVerify } = await import('mailauth');
-  const options = { resolver: createLimitedResolver(fetch).resolve as never, strict: true };
-  const verified = await dkimVerify(Readable.from(octets.chunks(), { objectMode: false }), options).catch(
-    () => null,
-  );
+  const { verifySignatures } = await import('./verify-signatures.ts');
+  const resolver = createLimitedResolver(fetch).resolve as never;
+  const verified = await verifySignatures(octets.chunks(), { resolver }).catch(() => null);
   if (verified === null) return { fault: 'dkim-failed' };
   const aligned = (verified.results as readonly SignatureResult[]).flatMap((result) => {
     const signingDomain = canonicalDomain(result.signingDomain ?? '');

@@ -105,7 +105,7 @@ function isCanonical(block: Buffer): boolean {
 }
 
 /** An LF at the very start counts as bare. */
-function hasBareLf(bytes: Buffer): boolean {
+export function hasBareLf(bytes: Buffer): boolean {
   const view = toDataView(bytes);
   let lf = bytes.indexOf(LF);
   while (lf !== -1 && bytes[lf - 1] === CR)

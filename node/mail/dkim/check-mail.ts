@@ -4,8 +4,8 @@
  * Never rejects: a DNS failure yields `temperror` and processing continues. These results do not identify the author,
  * so only personal signatures are shown to the recipient (domain/mail/structure/verdict.ts).
  */
-import { Readable } from 'node:stream';
-import type { AuthenticateResult, DNSResolver } from 'mailauth';
+import { isIP } from 'node:net';
+import type { ARCData, ARCResult, DNSResolver, SPFResult } from 'mailauth';
 import type { ReceivedMessage } from '#domain/mail/stages.ts';
 import {
   type AuthenticationResults,
@@ -15,6 +15,7 @@ import {
 } from '#domain/policy/mail-authentication.ts';
 import { isAllowedAddress } from '#node/platform/fetch/address-guard.ts';
 import type { FetchPort, RecordType } from '#node/platform/fetch/port.ts';
+import type { VerifiedSignatures } from './verify-signatures.ts';
 
 const TOTAL_TIMEOUT_MS = 8_000; // For all DNS queries of one message.
 const QUERY_TIMEOUT_MS = 5_000;
@@ -30,45 +31,33 @@ const AMBIGUOUS_AUTHOR = {
 type Ports = Pick<FetchPort, 'resolveRecords'>;
 
 export async function checkMessageAuthentication(
-  { header, octets }: ReceivedMessage,
+  message: ReceivedMessage,
   hostname: string,
   fetch: Ports,
 ): Promise<AuthenticationResults> {
-  const { peerAddress, helo } = header.session;
-  const { sender } = header.envelope;
+  const { peerAddress } = message.header.session;
   try {
-    const { authenticate } = await import('mailauth'); // Large, so loaded only if checks are enabled.
     const dns = createLimitedResolver(fetch);
-    const authResults = await authenticate(Readable.from(octets.chunks(), { objectMode: false }), {
-      ip: peerAddress,
-      helo,
-      ...(sender !== null && { sender }),
-      mta: hostname,
-      resolver: dns.resolve as never,
-      disableBimi: true,
-      disableDmarc: true,
-      strict: true,
-    });
-    const { dkim, arc } = authResults;
+    const authResults = await authenticate(message, hostname, dns.resolve as never);
+    const { dkim, spf, arc } = authResults;
     const dmarc = await checkDmarc(authResults, dns.resolve as never);
-    const spf = authResults.spf || null;
     // An internal server relayed the message, so the original client's address is unknown.
-    const isRelayed = !isAllowedAddress(peerAddress, null) && spf?.status.result !== 'pass';
+    const isRelayed = !isAllowedAddress(peerAddress, null) && spf.status.result !== 'pass';
     const dkimResults = (dkim.results ?? []).map(({ status }) => parseAuthResult(status.result));
     const dmarcResult = dmarc ? parseAuthResult(dmarc.status.result) : 'none';
     const outcomes: CheckResults = {
-      spf: isRelayed ? 'none' : parseAuthResult(spf?.status.result),
+      spf: isRelayed ? 'none' : parseAuthResult(spf.status.result),
       dkim: bestResult(dkimResults),
       dmarc: isRelayed && dmarcResult === 'fail' ? 'none' : dmarcResult,
-      arc: arc ? parseAuthResult(arc.status.result) : 'none',
+      arc: parseAuthResult(arc.status.result),
     };
     const parts = [
       ...(dkim.results ?? []).map(({ info }) => info),
-      ...(isRelayed ? ['spf=none (received from an internal server)'] : [spf?.info]),
+      ...(isRelayed ? ['spf=none (received from an internal server)'] : [spf.info]),
       ...(isRelayed && dmarcResult === 'fail'
         ? ['dmarc=none (SPF is not known)']
         : [dmarc ? dmarc.info : undefined]),
-      arc ? arc.info : undefined,
+      arc.info,
     ].filter((part): part is string => typeof part === 'string' && part !== '');
     const chain = outcomes.arc === 'pass' || outcomes.arc === 'none' ? outcomes.arc : 'fail';
     return {
@@ -84,8 +73,33 @@ export async function checkMessageAuthentication(
   }
 }
 
+interface MethodResults {
+  readonly dkim: VerifiedSignatures;
+  readonly spf: SPFResult;
+  readonly arc: ARCResult;
+}
+
+/** The steps of mailauth's `authenticate`, which cannot be given another DKIM verifier. */
+async function authenticate(
+  { header, octets }: ReceivedMessage,
+  hostname: string,
+  resolver: DNSResolver,
+): Promise<MethodResults> {
+  const mailauth = await import('mailauth'); // Large, so loaded only if checks are enabled.
+  const { verifySignatures } = await import('./verify-signatures.ts');
+  const { peerAddress: ip } = header.session;
+  const { sender } = header.envelope;
+  const options = { resolver, ...(sender !== null && { sender }) };
+  const name = header.session.helo || ip;
+  const helo = isIP(name) ? `[${name}]` : name;
+  const dkim = await verifySignatures(octets.chunks(), options);
+  const spf = await mailauth.spf({ ...options, ip, helo, mta: hostname, strict: true });
+  const arc = await mailauth.arc(dkim.arc as ARCData, { resolver, ip, strict: true });
+  return { dkim, spf, arc };
+}
+
 /** `npm install -g` ignores `overrides`, which leaves mailauth with an older parser that takes authors from comments. */
-async function checkDmarc({ dkim, spf, arc }: AuthenticateResult, resolver: DNSResolver) {
+async function checkDmarc({ dkim, spf, arc }: MethodResults, resolver: DNSResolver) {
   const { dmarc } = await import('mailauth');
   const { default: parseAddresses } = await import('nodemailer/lib/addressparser/index.js');
   const values = (dkim.headers?.parsed ?? [])
@@ -102,11 +116,11 @@ async function checkDmarc({ dkim, spf, arc }: AuthenticateResult, resolver: DNSR
   const result = await dmarc({
     headerFrom: authors.map(({ address }) => address).filter(Boolean),
     fromFields: values.length,
-    spfDomains: spf && spf.status.result === 'pass' ? [spf.domain] : [],
+    spfDomains: spf.status.result === 'pass' ? [spf.domain] : [],
     dkimDomains: (dkim.results ?? []).flatMap(({ status, signingDomain }) =>
       status.result === 'pass' && signingDomain ? [{ domain: signingDomain }] : [],
     ),
-    ...(arc && { arcResult: arc }),
+    arcResult: arc,
     resolver,
     strict: true,
   });

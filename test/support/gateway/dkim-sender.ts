@@ -10,7 +10,10 @@ export const DKIM_RECORD = `v=DKIM1; p=${publicKey.export({ type: 'spki', format
 export async function withDkim(
   mail: string,
   signingDomain: string,
-  { headerList = 'From:To:Subject', ...more }: { headerList?: string; maxBodyLength?: number } = {},
+  {
+    headerList = 'From:To:Subject',
+    ...more
+  }: { headerList?: string; maxBodyLength?: number; canonicalization?: string } = {},
 ): Promise<string> {
   const key = {
     signingDomain,
