@@ -33,7 +33,7 @@ import { createPublicTrust, type PublicTrust } from './public-trust.ts';
 
 const VERDICT_TTL_MS = 5 * MINUTE_MS; // A revocation takes effect within five minutes of `validate` learning of it.
 const UNKNOWN_VERDICT_TTL_MS = 10_000; // Short: `validate` spaces out its own requests, and a download may finish at any time.
-const VERDICTS_MAX = 20_000; // The external users of a large company, at a few hundred bytes each.
+const VERDICTS_MAX = 20_000; // The external users of a large company, at about 4 KB each.
 const TIMEOUT_MS = 12_000; // How long a message may wait for a third-party CA's servers.
 const TRUSTED_TIMEOUT_MS = 1_000; // For a certificate that an operator trusts, only a prompt revocation response affects this message.
 
@@ -145,7 +145,8 @@ export function createCertificateValidator(
     const isExpired = checked.problem === null && request.leaf.notAfterMs < nowMs();
     const verdict = isExpired ? { ...checked, isRevocationUnchecked: true } : checked;
     if (currentRevision() !== revisionBefore) return verdict; // Do not cache a verdict that predates a change.
-    if (verdicts.size >= VERDICTS_MAX) verdicts.clear();
+    verdicts.delete(key); // Keeps the map in order of age.
+    dropOldVerdicts();
     const isPending = verdict.statuses?.some((status) => status.kind === 'unknown' && !status.noSource);
     const ttlMs = isPending || verdict.issuerProblem ? UNKNOWN_VERDICT_TTL_MS : VERDICT_TTL_MS;
     const expiries = (verdict.statuses ?? []).flatMap((status) =>
@@ -153,6 +154,14 @@ export function createCertificateValidator(
     );
     verdicts.set(key, { ...verdict, untilMs: Math.min(nowMs() + ttlMs, ...expiries) });
     return verdict;
+  }
+
+  /** Each holds its parsed certificates, so expired ones do not stay until the cache is full. */
+  function dropOldVerdicts(): void {
+    for (const [key, { untilMs }] of verdicts) {
+      if (untilMs > nowMs() && verdicts.size < VERDICTS_MAX) return;
+      verdicts.delete(key);
+    }
   }
 
   /** Adds to `problems` if the server is unreachable. */
