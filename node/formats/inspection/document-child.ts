@@ -3,14 +3,14 @@
 import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { z } from 'zod';
-import { COUNT_MAX, DETECTORS, patternKey, wordListKey } from '#domain/policy/content/content-query.ts';
+import { COUNT_MAX } from '#domain/policy/content/content-query.ts';
 import { UNREADABLE_CAUSES } from '#domain/policy/content/inspection.ts';
 import { PICTURE_PLACEMENTS } from '#node/formats/documents/reader-context.ts';
 import { PIXELS_MAX } from '#node/formats/pictures/dimensions.ts';
 import { sandboxNodeFlags } from '#node/platform/config/permission-arguments.ts';
 import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
 import { DOCUMENT_PICTURES_MAX, FILE_BYTES_MAX } from './limits.ts';
-import type { ContentSearch, DocumentRequest, DocumentResult } from './port.ts';
+import type { DocumentRequest, DocumentResult } from './port.ts';
 import { preferForOomKill, readResidentMb, startCpuClock } from './process-usage.ts';
 
 const STARTUP_TIMEOUT_MS = 30_000;
@@ -219,14 +219,8 @@ function validateResult(message: unknown, { task }: DocumentRequest): DocumentRe
   const isValid =
     matches.length === task.searches.length &&
     matches.every(({ counts, found }, i) => {
-      const keys = allowedKeys(task.searches[i]!);
+      const keys: readonly string[] = task.searches[i]!.query.keys;
       return Object.keys({ ...counts, ...found }).every((key) => keys.includes(key));
     });
   return isValid ? { unreadable, remainingLimits, matches, ...(pictures && { pictures }) } : null;
 }
-
-const allowedKeys = ({ query }: ContentSearch): string[] => [
-  ...DETECTORS,
-  ...query.words.map(wordListKey),
-  ...query.patterns.map((_, i) => patternKey(i)),
-];

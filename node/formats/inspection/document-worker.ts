@@ -6,9 +6,8 @@
  * It is written as a file: on Node.js 26, a `Socket` would need the network permission.
  */
 import { writeFileSync } from 'node:fs';
-import { asBuffer } from '#domain/formats/mime/text.ts';
+import { asBuffer, latin1Text } from '#domain/formats/mime/text.ts';
 import type { ContentMatcher } from '#domain/policy/content/content-matcher.ts';
-import type { ContentQuery } from '#domain/policy/content/content-query.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 import { isContainerType } from '#node/formats/documents/file-type.ts';
@@ -20,6 +19,7 @@ import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { checkFile } from './check-file.ts';
 import { type PartReader, readArchivedMessage, readFileParts } from './message-parts.ts';
+import { type PackedQuery, unpackQuery } from './packed-query.ts';
 import { createPictureCollector } from './picture-collector.ts';
 import type { DocumentRequest, DocumentResult } from './port.ts';
 
@@ -32,9 +32,9 @@ interface TextSink {
 
 const matchers = boundedCache<ContentMatcher>(64);
 
-async function getMatcher(query: ContentQuery): Promise<ContentMatcher> {
-  const key = JSON.stringify(query);
-  const matcher = matchers.get(key) ?? (await loadContentMatcher(query));
+async function getMatcher(query: PackedQuery): Promise<ContentMatcher> {
+  const key = latin1Text(query.bytes);
+  const matcher = matchers.get(key) ?? (await loadContentMatcher(unpackQuery(query)));
   matchers.set(key, matcher);
   return matcher;
 }

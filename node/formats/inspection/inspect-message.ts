@@ -14,6 +14,7 @@ import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 import { createBudgetedReader } from './document-budget.ts';
 import { createMessageLimits } from './limits.ts';
 import { type PartReader, readMessageParts } from './message-parts.ts';
+import { packQuery } from './packed-query.ts';
 import { createPictureJudge, identifyPicture } from './picture-judge.ts';
 import type { DocumentPort, DocumentRequest, FoundPicture } from './port.ts';
 
@@ -88,7 +89,10 @@ export async function inspectMessage(
   ): Promise<void> {
     const targets = findTallies(places);
     if (targets.length === 0) return;
-    const searches = targets.map(([tally]) => ({ query: tally.scopedQuery.query, found: tally.found() }));
+    const searches = targets.map(([tally]) => ({
+      query: packQuery(tally.scopedQuery.query),
+      found: tally.found(),
+    }));
     const { matches, unreadable, pictures = [] } = await read(document, { kind: 'count', searches });
     for (const [i, [tally, place]] of targets.entries()) {
       const match = matches?.[i];

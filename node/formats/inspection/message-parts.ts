@@ -342,6 +342,9 @@ async function readContent(content: Content, context: PartContext): Promise<void
     const charset = declaredType.parameters.get('charset') ?? '';
     if (/utf-?7|2022/i.test(charset) || !isDecodable(charset, bytes)) reader.reportUnknownCharset(places);
   }
+  // No reader would take it, so it is not copied to another process.
+  if (type === 'application/octet-stream' && !reader.filesOnly)
+    return reader.reportUnreadable('unsupported', places);
   await reader.document(bytes, context.depth, places, name);
 }
 

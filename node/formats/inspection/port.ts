@@ -1,14 +1,15 @@
 /** The interface to the confined process that reads documents. */
 import type { FoundValues } from '#domain/policy/content/content-matcher.ts';
-import type { ContentCounts, ContentQuery } from '#domain/policy/content/content-query.ts';
+import type { ContentCounts } from '#domain/policy/content/content-query.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 import type { DocumentLimits, PicturePlacement } from '#node/formats/documents/reader-context.ts';
 import type { PictureExamination, PictureFeatures } from '#node/formats/pictures/examine-picture.ts';
 import type { RecognisedText } from '#node/formats/pictures/recognised-text.ts';
+import type { PackedQuery } from './packed-query.ts';
 
 /** A query, with the hashes of the values already found in the message. They are not counted again. */
-export interface ContentSearch {
-  readonly query: ContentQuery;
+interface ContentSearch {
+  readonly query: PackedQuery;
   readonly found: FoundValues;
 }
 

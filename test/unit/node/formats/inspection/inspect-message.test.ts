@@ -238,6 +238,10 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
     'attachments encrypted',
   ],
   'a fragment': [part('Content-Type: message/partial; id=a; number=2', 'QUJD'), 'attachments unsupported'],
+  'a file of an unknown type': [
+    withFiles(file('data.bin', Buffer.alloc(2000, 1))),
+    'attachments unsupported',
+  ],
   'a logo': [shown(png(600, 200))],
   'a JPEG logo with much metadata': [shown(jpeg('00c80258'))],
   'a logo that Outlook has attached': [withFiles(file('image002.png', png(600, 200), 'image/png'))],
