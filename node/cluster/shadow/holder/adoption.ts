@@ -19,6 +19,7 @@ import { FolderSync } from '#node/storage/spool/folder-sync.ts';
 import { spoolFilePath } from '#node/storage/spool/spool-id.ts';
 import type { OperatorActions } from '../owner/operator-actions.ts';
 import { writePriorProgress } from '../protocol/prior-progress.ts';
+import { onHoldMarker } from '../protocol/progress.ts';
 import type { Progress } from '../protocol/shadow-protocol.ts';
 import type { Admission } from './adoption-cleanup.ts';
 import type { CopyStore } from './copy-store.ts';
@@ -51,6 +52,7 @@ export interface AdoptionPorts {
   ) => Promise<Grant | null>;
   readonly admit: (ids: readonly string[]) => Promise<Admission>;
   readonly getOperatorActions: (id: string) => Promise<OperatorActions>;
+  readonly getRecordedHolds: (id: string) => Promise<readonly string[]>;
   /**
    * These messages now belong to this gateway, and have no copy yet. Called before the pipeline sees them, since it may
    * finish one quickly.
@@ -106,13 +108,15 @@ export function createAdoption(ports: AdoptionPorts): Adoption {
       const batch = ids.slice(offset, offset + BATCH_SIZE);
       await notes.recordAdopted(batch, claimEpoch, ports.self());
       const actions = await Promise.all(batch.map(ports.getOperatorActions));
+      const holds = await Promise.all(batch.map(ports.getRecordedHolds));
       const messages = batch.map((spoolId, i): Progress => {
         const { recipients = [], left = [] } = notes.getProgress(spoolId) ?? {};
         const { deleted, deletedQueueIds, released } = actions[i]!;
+        const holdMarkers = holds[i]!.length > 0 ? [onHoldMarker(holds[i]!)] : [];
         return {
           spoolId,
           recipients: [...recipients, ...deleted],
-          left: [...left, ...deletedQueueIds, ...released],
+          left: [...left, ...deletedQueueIds, ...released, ...holdMarkers],
         };
       });
       ports.onAdopting(messages);

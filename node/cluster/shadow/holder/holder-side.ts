@@ -8,6 +8,7 @@ import { type AdoptionPorts, createAdoption } from './adoption.ts';
 import { type CopyRoutesPorts, copyRoutes } from './copy-routes.ts';
 import { CopyStore } from './copy-store.ts';
 import { OwnerJournal } from './owner-journal.ts';
+import { loadRecordedHolds } from './recorded-holds.ts';
 import { StandbyTakeover, type StandbyTakeoverPorts } from './standby-takeover.ts';
 import { Takeover } from './takeover.ts';
 import { createTakeoverPromises } from './takeover-promises.ts';
@@ -62,6 +63,7 @@ export function createHolderSide(
     },
     admit,
     getOperatorActions: (id) => loadOperatorActions(ports.ledger, id),
+    getRecordedHolds: (id) => loadRecordedHolds(ports.ledger, id),
     onAdopting,
     log,
   });

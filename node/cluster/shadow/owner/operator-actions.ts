@@ -32,6 +32,10 @@ const RELEVANT_EVENT_TYPES: ReadonlySet<string> = new Set<MessageAction['type']>
 
 const queueIdDigest = (queueId: string): string | undefined => queueId.split('.').at(-1);
 
+/** A notice can go to a recipient of the message. Its id is not derived from its recipients alone. */
+export const isMessagePart = (spoolId: string, { part, recipients }: MessageAction): boolean =>
+  queueIdDigest(part) === queueIdDigest(buildQueueId(spoolId, 0, recipients));
+
 /** With `self`, it leaves out what was done offline on other gateways, which their copy of the message reflects. */
 export async function loadOperatorActions(
   ledger: Pick<LedgerPort, 'readStream'>,
@@ -54,8 +58,7 @@ export async function loadOperatorActions(
       for (const address of recipients) released.push(releasedMarker(address, action.pastRule));
     if (type === 'QueuedMailDeleted' && part !== unprocessedQueueId(spoolId)) {
       deletedQueueIds.push(part);
-      // A notice can go to a recipient of the message. Its id is not derived from its recipients alone.
-      if (queueIdDigest(part) !== queueIdDigest(buildQueueId(spoolId, 0, recipients))) continue;
+      if (!isMessagePart(spoolId, action)) continue;
     }
     const isDeleted = type === 'HeldMailDropped' || type === 'QueuedMailDeleted';
     const removal = isDeleted ? 'deleted' : 'bounced';

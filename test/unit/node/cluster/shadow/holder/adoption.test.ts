@@ -9,6 +9,8 @@ import pino from 'pino';
 import { createAdoption } from '#node/cluster/shadow/holder/adoption.ts';
 import { CopyStore } from '#node/cluster/shadow/holder/copy-store.ts';
 import { OwnerJournal } from '#node/cluster/shadow/holder/owner-journal.ts';
+import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
+import { extractOnHoldParts } from '#node/cluster/shadow/protocol/progress.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
@@ -28,6 +30,7 @@ it('is registered before the pipeline can finish it, or it would be copied and s
     requestGrant: async () => null,
     admit: async (ids) => ({ ready: ids, owned: [] }),
     getOperatorActions: async () => ({ deleted: [], bounced: [], deletedQueueIds: [], released: [] }),
+    getRecordedHolds: async () => ['otto@partner.example'],
     onAdopting: (mails) => known.push({ ids: mails.map(({ spoolId }) => spoolId), inLine: inLine() }),
     log: pino({ level: 'silent' }),
   });
@@ -39,4 +42,5 @@ it('is registered before the pipeline can finish it, or it would be copied and s
   await adopting.adopt('a', 1, { epoch: 2, owner: 'b' });
   assert.ok(inLine());
   assert.deepEqual(known, [{ ids: [id], inLine: false }]);
+  assert.deepEqual([...extractOnHoldParts(readPriorProgress(layout, id)!.sentIds)], ['otto@partner.example']);
 });

@@ -1,0 +1,63 @@
+/**
+ * Reads which parts of a message operators have put on hold. The owner reports a hold to the holder of the copy only
+ * after some seconds, and may fail before that.
+ */
+import { getDomain } from '#domain/formats/address/address.ts';
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import {
+  type DomainQueueActed,
+  domainQueueStream,
+  HOLD_KINDS,
+  type MessageAction,
+  messageActionsDecider,
+  messageStream,
+} from '#domain/mail/message-actions.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { unprocessedQueueId } from '#node/storage/spool/spool-id.ts';
+import { isMessagePart } from '../owner/operator-actions.ts';
+
+type Ledger = Pick<LedgerPort, 'readStream'>;
+
+/** Returns queue ids and recipients, as in an `onHoldMarker`. */
+export async function loadRecordedHolds(ledger: Ledger, spoolId: string): Promise<string[]> {
+  let holds: (MessageAction & { readonly position: bigint })[] = [];
+  for (const stored of await ledger.readStream(messageStream(spoolId))) {
+    if (!HOLD_KINDS.includes(stored.kind)) continue;
+    const action = decodeEvent<MessageAction>(messageActionsDecider, stored);
+    if (action.type === 'QueuedMailStopped') holds.push({ ...action, position: stored.position });
+    else holds = holds.filter((hold) => !isSamePart(hold, action));
+  }
+  const parts: string[] = [];
+  for (const hold of holds) {
+    if (await wasDomainResumed(ledger, hold.recipients, hold.position)) continue;
+    const isMessage = hold.part === unprocessedQueueId(spoolId) || isMessagePart(spoolId, hold);
+    parts.push(hold.part, ...(isMessage ? hold.recipients : []));
+  }
+  return parts;
+}
+
+/** A part gets another id when it moves to the quarantine, or when another gateway splits it differently. */
+const isSamePart = (a: MessageAction, b: MessageAction): boolean =>
+  a.part === b.part || !new Set(a.recipients).isDisjointFrom(new Set(b.recipients));
+
+async function wasDomainResumed(
+  ledger: Ledger,
+  recipients: readonly string[],
+  after: bigint,
+): Promise<boolean> {
+  for (const pattern of new Set(recipients.flatMap(listDomainPatterns))) {
+    const events = await ledger.readStream(domainQueueStream(pattern));
+    const last = events
+      .filter(({ position }) => position > after)
+      .map((event) => decodeEvent<DomainQueueActed>(messageActionsDecider, event))
+      .findLast(({ act }) => act === 'stop' || act === 'resume');
+    if (last?.act === 'resume') return true;
+  }
+  return false;
+}
+
+/** `a.example`, `.a.example` and `.example`. */
+function listDomainPatterns(address: string): string[] {
+  const labels = getDomain(address).toLowerCase().split('.');
+  return [labels.join('.'), ...labels.map((_, index) => `.${labels.slice(index).join('.')}`)];
+}
