@@ -127,6 +127,22 @@ export function reopen(uris, type) {
   );
 }
 
+export async function reopenFile(text, command) {
+  const { MailUtils } = ChromeUtils.importESModule('resource:///modules/MailUtils.sys.mjs');
+  const path = await IOUtils.createUniqueFile(PathUtils.profileDir, 'message.eml');
+  await IOUtils.writeUTF8(path, text);
+  const file = await IOUtils.getFile(path);
+  const main = Services.wm.getMostRecentWindow('mail:3pane');
+  const tabs = main.document.getElementById('tabmail');
+  Services.prefs.setIntPref('mail.openMessageBehavior', 2); // In a tab.
+  MailUtils.openEMLFile(main, file, Services.io.newFileURI(file));
+  const viewer = await until('the file to be displayed', () => {
+    const window = tabs.currentAboutMessage;
+    return window?.gMessageURI?.includes(file.leafName) && window.msgLoaded && window;
+  });
+  return track(() => viewer.commandController.doCommand(command));
+}
+
 export function edit(id, { from, ...fields }) {
   composers[id].SetComposeDetails(fields);
   if (from === undefined) return;

@@ -62,6 +62,8 @@ export interface ThunderbirdAddIn {
     uri: string | string[],
     as: 'Draft' | 'Template' | 'EditAsNew' | 'Reply' | 'ForwardInline' | 'ForwardAsAttachment',
   ): Promise<ComposeWindow>;
+  /** Opens the message from a file, and runs one of Thunderbird's commands on it. */
+  reopenFile(message: string, command: string): Promise<ComposeWindow>;
   installExtension(xpi: Buffer): Promise<void>;
   uninstallExtension(id: string): Promise<void>;
   /** Waits for the warning about a message that has been sent, closes it, and returns its text. */
@@ -144,6 +146,7 @@ export async function installAddIn(
       return text;
     },
     reopen: async (uri, as) => composeWindow(await run('reopen', uri, as)),
+    reopenFile: async (message, command) => composeWindow(await run('reopenFile', message, command)),
     setDarkMode: (isDark) => run('setPreference', 'ui.systemUsesDarkTheme', Number(isDark)),
     closeWindows: () => run('closeAll'),
   };

@@ -221,6 +221,15 @@ describe('a saved message', () => {
     assert.equal(await readHeader(await addIn.reopen([plain, marked], 'ForwardAsAttachment')), 'yes');
   });
 
+  it('takes the button from a message that was opened from a file, and from no other file', async () => {
+    for (const command of ['cmd_forwardInline', 'cmd_reply', 'cmd_editAsNew']) {
+      const marked = message(SAM, ALICE, `Saved for ${command}`, `${HEADER}: yes`);
+      assert.equal(await readHeader(await addIn.reopenFile(marked, command)), 'yes', command);
+    }
+    const plain = await addIn.reopenFile(message(SAM, ALICE, 'Unmarked'), 'cmd_forwardInline');
+    assert.equal(await readHeader(plain), undefined);
+  });
+
   it('takes the button from the message that it answers, but not from another draft', async () => {
     await addIn.store('Drafts', message(ALICE, TOM, 'Re: Marked', `${HEADER}: yes`));
     const marked = await addIn.store('Received', message(SAM, ALICE, 'Other', `${HEADER}: yes`));

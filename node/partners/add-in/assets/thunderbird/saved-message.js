@@ -31,12 +31,22 @@ globalThis.SealgateSavedMessage = (() => {
     return drafts;
   }
 
+  /** Thunderbird does not name an original that was opened from a file, but still displays it. */
+  async function findOpenFiles(subject) {
+    const ids = [];
+    for (const tab of await messenger.tabs.query({ type: 'messageDisplay' })) {
+      const message = await messenger.messageDisplay.getDisplayedMessage(tab.id).catch(() => null);
+      if (message?.external && subjectKey(subject).endsWith(subjectKey(message.subject))) ids.push(message.id);
+    }
+    return ids;
+  }
+
   /**
    * The IDs of the messages from which the window may have been opened. Thunderbird does not say which draft that is:
    * `relatedMessageId` is then the message that the draft answers or was made from, or an earlier version of it.
    */
   async function findCandidates({ type, relatedMessageId, subject, to, cc }) {
-    const related = relatedMessageId ? [relatedMessageId] : [];
+    const related = relatedMessageId ? [relatedMessageId] : await findOpenFiles(subject);
     if (type !== 'draft') return related;
     const drafts = await listDrafts();
     const subjects = [subjectKey(subject), HIDDEN_SUBJECT];
@@ -83,9 +93,9 @@ globalThis.SealgateSavedMessage = (() => {
    */
   async function read(tabId) {
     const details = await messenger.compose.getComposeDetails(tabId);
-    if (details.type !== 'draft' && !details.relatedMessageId) return UNMARKED;
     // Few of the messages that one answers or forwards have the header.
-    const fallback = ['draft', 'new'].includes(details.type) ? UNREADABLE : UNMARKED;
+    const isCopy = details.type === 'draft' || (details.type === 'new' && details.relatedMessageId);
+    const fallback = isCopy ? UNREADABLE : UNMARKED;
     return SealgateAddIn.settleWithin(readCandidates(tabId, details), TIMEOUT_MS, fallback);
   }
 
