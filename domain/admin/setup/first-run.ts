@@ -134,6 +134,9 @@ function mergeAnswers(saved: Answers, updates: Answers): Answers {
   return answers;
 }
 
+const describeServer = (answer: Answers['mailServer' | 'nextHop']): string =>
+  answer && 'host' in answer ? `${answer.host} ${answer.port} ${answer.tls}` : (answer?.kind ?? '');
+
 type FirstRunCommand = Timed<{ type: 'AnswerFirstRun'; answers: Answers } | { type: 'DeclineFirstRun' }>;
 
 type FirstRunEvent = Timed<{ type: 'FirstRunAnswered'; answers: Answers } | { type: 'FirstRunDeclined' }>;
@@ -142,12 +145,19 @@ export interface FirstRun {
   readonly answers: Answers;
   /** When the answer about the rules last changed. */
   readonly rulesAnsweredAt: number;
+  /** When the answers that become routes last changed. */
+  readonly routesAnsweredAt: { readonly mailServer: number; readonly nextHop: number };
   /** The wizard is no longer offered. */
   readonly isDeclined: boolean;
 }
 
 export const firstRunDecider: Decider<FirstRunCommand, FirstRunEvent, FirstRun> = {
-  initialState: { answers: {}, rulesAnsweredAt: 0, isDeclined: false },
+  initialState: {
+    answers: {},
+    rulesAnsweredAt: 0,
+    routesAnsweredAt: { mailServer: 0, nextHop: 0 },
+    isDeclined: false,
+  },
   decide(command, { isDeclined }) {
     const { at } = command;
     if (command.type === 'AnswerFirstRun')
@@ -158,7 +168,16 @@ export const firstRunDecider: Decider<FirstRunCommand, FirstRunEvent, FirstRun> 
     if (event.type === 'FirstRunDeclined') return { ...run, isDeclined: true };
     const answers = mergeAnswers(run.answers, event.answers);
     const isChanged = !isSameRulesAnswer(answers, run.answers);
-    return { ...run, answers, rulesAnsweredAt: isChanged ? event.at : run.rulesAnsweredAt };
+    const getAnsweredAt = (name: 'mailServer' | 'nextHop'): number =>
+      describeServer(answers[name]) === describeServer(run.answers[name])
+        ? run.routesAnsweredAt[name]
+        : event.at;
+    return {
+      ...run,
+      answers,
+      rulesAnsweredAt: isChanged ? event.at : run.rulesAnsweredAt,
+      routesAnsweredAt: { mailServer: getAnsweredAt('mailServer'), nextHop: getAnsweredAt('nextHop') },
+    };
   },
   schemas: { FirstRunAnswered: 2, FirstRunDeclined: 1 },
   minSchemaVersion: (event) =>

@@ -1,6 +1,6 @@
 /** Turns the answers of the initial setup into changes to `sealgate.yaml`. `tryOut` is demo mode. */
 
-import type { Answers } from '#domain/admin/setup/first-run.ts';
+import type { Answers, FirstRun } from '#domain/admin/setup/first-run.ts';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { createValueLookup } from '#node/admin/features/system/settings/settings-entries.ts';
 import { parseRouteDomain } from '#node/platform/config/address-syntax.ts';
@@ -34,19 +34,52 @@ function buildListeners(rows: readonly Row[], { mailServer, inbound, listen }: A
   return result;
 }
 
+const matchesDomain = (domain: string) => (row: Row) => parseRouteDomain(String(row.domain)) === domain;
+
+/**
+ * The domains whose routes differ from an answer that is older than the settings; `*` is the smart host. An operator has
+ * edited them since, and the old answer could send mail to the wrong server or lower its TLS level.
+ */
+export function findEditedRoutes(
+  rows: readonly Row[],
+  { answers: { mailServer, nextHop }, routesAnsweredAt }: FirstRun,
+  domains: readonly string[],
+  settingsChangedAtMs: number,
+): string[] {
+  const isEdited = (domain: string, server: Server | null): boolean => {
+    const row = rows.find(matchesDomain(domain));
+    // A domain without a route is new, but without a smart host, mail is meant to go by MX.
+    if (!row) return domain === '*' && server !== null;
+    return row.host !== server?.host || row.port !== server?.port || row.tls !== server?.tls;
+  };
+  const edited: string[] = [];
+  if (mailServer && 'host' in mailServer && routesAnsweredAt.mailServer < settingsChangedAtMs)
+    edited.push(...domains.filter((domain) => isEdited(domain, mailServer)));
+  if (
+    nextHop &&
+    routesAnsweredAt.nextHop < settingsChangedAtMs &&
+    isEdited('*', nextHop.kind === 'relay' ? nextHop : null)
+  )
+    edited.push('*');
+  return edited;
+}
+
 function buildRoutes(
   rows: readonly Row[],
-  { mailServer, nextHop }: Answers,
+  { mailServer, nextHop: answeredNextHop }: Answers,
   domains: readonly string[],
+  keptDomains: readonly string[],
 ): Row[] {
-  const matchesDomain = (domain: string) => (row: Row) => parseRouteDomain(String(row.domain)) === domain;
+  const nextHop = keptDomains.includes('*') ? null : answeredNextHop;
   // A route to the same server keeps its other fields, such as its password.
   const routeTo = (domain: string, { host, port, tls }: Server): Row => {
     const existingRoute = rows.find((row) => matchesDomain(domain)(row) && row.host === host);
     return { ...existingRoute, domain, host, port, tls };
   };
   const domainRoutes =
-    mailServer && 'host' in mailServer ? domains.map((domain) => routeTo(domain, mailServer)) : [];
+    mailServer && 'host' in mailServer
+      ? domains.filter((domain) => !keptDomains.includes(domain)).map((domain) => routeTo(domain, mailServer))
+      : [];
   const replacedDomains = [...domainRoutes.map(({ domain }) => String(domain)), ...(nextHop ? ['*'] : [])];
   const keptRoutes = rows.filter((row) => !replacedDomains.some((domain) => matchesDomain(domain)(row)));
   // The first matching route wins, so routes for single addresses stay ahead of their domain's.
@@ -69,6 +102,8 @@ interface SetupContext {
   readonly shared?: readonly SharedValue[];
   /** The domains that the gateway will have. */
   readonly domains: readonly string[];
+  /** The domains whose routes stay as they are. */
+  readonly editedRoutes: readonly string[];
   /** Demo mode opens no port to other hosts, because their mail would be lost. */
   readonly staysInDemo: boolean;
   readonly renamesCa: boolean;
@@ -96,7 +131,12 @@ export function settingsFromAnswers(answers: Answers, context: SetupContext): En
     if (crlEndpoint && context.renamesCa && !lookupEntry('web.crl').isWritten)
       desired['web.crl'] = crlEndpoint;
     desired['receive.listeners'] = buildListeners(lookupEntry('receive.listeners').value as Row[], answers);
-    desired['send.routes'] = buildRoutes(lookupEntry('send.routes').value as Row[], answers, context.domains);
+    desired['send.routes'] = buildRoutes(
+      lookupEntry('send.routes').value as Row[],
+      answers,
+      context.domains,
+      context.editedRoutes,
+    );
     if (context.webmail)
       desired.webmail = { ...(lookupEntry('webmail').value as Row | undefined), ...context.webmail };
     desired.tryOut = false;

@@ -105,6 +105,10 @@ const FINDINGS = {
     'warn',
     '{{name}} lets anyone who can reach the gateway send mail through it and have it signed as your users. Enter only the addresses of your mail server.',
   ],
+  'routes-kept': [
+    'warn',
+    'The routes for {{name}} are newer than your answers, so they stay as they are. To replace them, edit the routes or change the server in your answer.',
+  ],
   'rules-kept': [
     'warn',
     'The published rules are newer than your answer about what to encrypt, so they stay as they are. To replace them, change that answer.',

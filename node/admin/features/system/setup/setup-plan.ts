@@ -3,8 +3,13 @@
  * anything. `tryOut` is demo mode, and `book` is a rule set.
  */
 
+import { statSync } from 'node:fs';
 import type { Answers, FirstRun } from '#domain/admin/setup/first-run.ts';
-import { SHARED_SETTINGS_STREAM, sharedSettingsDecider } from '#domain/admin/setup/shared-settings.ts';
+import {
+  SHARED_SETTINGS_STREAM,
+  type SharedSettings,
+  sharedSettingsDecider,
+} from '#domain/admin/setup/shared-settings.ts';
 import { DEFAULT_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
@@ -29,11 +34,11 @@ import { readCa } from '#node/pki/ca/own-ca.ts';
 import { canReplaceRoot } from '#node/pki/ca/replace-root.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import { applyYamlChanges } from '#node/platform/config/apply-yaml-changes.ts';
-import { loadSettingsText } from '#node/platform/config/edit-settings.ts';
+import { loadSettingsText, settingsFilePath } from '#node/platform/config/edit-settings.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { formatCaName, settingsFromAnswers } from './answer-settings.ts';
+import { findEditedRoutes, formatCaName, settingsFromAnswers } from './answer-settings.ts';
 import { findLoops } from './check-answers.ts';
 import { defaultPorts, withDefaults } from './default-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
@@ -113,6 +118,9 @@ function planInboundChecks({ dkim }: ReadModels, { inbound }: Answers): boolean 
 const isAboutCertificate = ({ page, facts }: ConfigurationFinding, host: string): boolean =>
   page === '/system/certificates' && String(facts.name).includes(host);
 
+const getLastChangeMs = (settings: ServiceDeps['settings'], { last }: SharedSettings): number =>
+  Math.max(statSync(settingsFilePath(settings), { throwIfNoEntry: false })?.mtimeMs ?? 0, last?.atMs ?? 0);
+
 export interface PreparedSetup {
   readonly plan: SetupPlan;
   readonly change: ChangePlan;
@@ -157,10 +165,14 @@ export async function planSetup(
   const effectiveText = leavesDemo
     ? (applyYamlChanges(text, [{ path: ['tryOut'], value: false }]) ?? text)
     : text;
+  const editedRoutes = settings.tryOut
+    ? []
+    : findEditedRoutes(settings.send.routes, firstRun, answeredDomains, getLastChangeMs(settings, shared));
   const changes = settingsFromAnswers(answers, {
     text: effectiveText,
     shared: shared.values,
     domains: answeredDomains,
+    editedRoutes,
     staysInDemo,
     renamesCa: newCa !== null,
     httpPort: ports.http,
@@ -184,6 +196,7 @@ export async function planSetup(
     ...(staysInDemo ? [] : findConfigurationWarnings(next, answers, domains)),
     ...(staysInDemo ? [] : findForwardedPorts(next, answers, webmail.url, ports)),
     ...rules.findings,
+    ...(editedRoutes.length > 0 ? [createFinding('routes-kept', editedRoutes.join(', '))] : []),
     ...(keepsExampleCa ? [createFinding('example-authority', root.name)] : []),
   ];
   const problems = plannedFindings(deps, {

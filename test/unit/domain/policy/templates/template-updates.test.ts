@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { answersSchema } from '#domain/admin/setup/first-run.ts';
+import { answersSchema, firstRunDecider } from '#domain/admin/setup/first-run.ts';
 import { type Condition, flattenConditions } from '#domain/policy/conditions/condition.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import type { Rule } from '#domain/policy/rules/rule.ts';
@@ -186,7 +186,11 @@ describe('running the setup again', () => {
     const saved = { published: { book, by: 'cli', atMs: 1 }, previousPosition: 1n };
     const deps = { settings: {}, models: { policy: { get: () => saved } } } as unknown as ServiceDeps;
     const answers = answersSchema.parse({ encryption: { content } });
-    const { ruleSet } = planRules(deps, { answers, rulesAnsweredAt: 2, isDeclined: false }, false);
+    const { ruleSet } = planRules(
+      deps,
+      { ...firstRunDecider.initialState, answers, rulesAnsweredAt: 2 },
+      false,
+    );
     if (ruleSet) assertValid(ruleSet);
     return ruleSet ?? book;
   }

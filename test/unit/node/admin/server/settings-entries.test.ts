@@ -66,6 +66,7 @@ describe('the entries that operators may change', () => {
 describe('the first-run answers', () => {
   const situation = {
     domains: ['acme.example'],
+    editedRoutes: [],
     staysInDemo: false,
     renamesCa: false,
     httpPort: 80,

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type Answers, answersSchema, firstRunDecider } from '#domain/admin/setup/first-run.ts';
+import { findEditedRoutes, settingsFromAnswers } from '#node/admin/features/system/setup/answer-settings.ts';
 import { withDefaults } from '#node/admin/features/system/setup/default-answers.ts';
 import { findForwardedPorts } from '#node/admin/features/system/setup/plan-ports.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
@@ -25,6 +26,47 @@ describe('stored answers', () => {
       events.reduce(firstRunDecider.evolve, firstRunDecider.initialState).answers;
     assert.deepEqual(after(template, choices), { ...choices.answers, rules: null });
     assert.deepEqual(after(choices, template), { ...template.answers, encryption: null });
+  });
+});
+
+describe('a repeated setup', () => {
+  const mailServer = { kind: 'other', host: 'mail.example', peers: ['192.0.2.1'] };
+  const domains = ['edited.example', 'same.example', 'new.example'];
+  const routes = [
+    { domain: 'edited.example', host: 'other.example', tls: 'verified' },
+    { domain: 'same.example', host: 'mail.example' },
+    { domain: '*', host: 'smart.example' },
+  ];
+  const SETTINGS_CHANGED_AT = 10;
+
+  function listHosts(laterAnswers: object): Record<string, string> {
+    const events = [answered({ mailServer, nextHop: { kind: 'mx' } }), { ...answered(laterAnswers), at: 20 }];
+    const run = events.reduce(firstRunDecider.evolve, firstRunDecider.initialState);
+    const { send } = settingsSchema.parse({ send: { routes } });
+    const changes = settingsFromAnswers(run.answers, {
+      text: JSON.stringify({ send: { routes } }),
+      domains,
+      editedRoutes: findEditedRoutes(send.routes, run, domains, SETTINGS_CHANGED_AT),
+      staysInDemo: false,
+      renamesCa: false,
+      httpPort: 80,
+      webmail: null,
+    });
+    const rows = changes.find(({ path }) => path.join('.') === 'send.routes')?.value as typeof routes;
+    return Object.fromEntries(rows.map(({ domain, host }) => [domain, host]));
+  }
+
+  it('keeps the routes that were edited after the answers, and adds those of new domains', () =>
+    assert.deepEqual(listHosts({ mailServer, nextHop: { kind: 'mx' } }), {
+      'edited.example': 'other.example',
+      'same.example': 'mail.example',
+      'new.example': 'mail.example',
+      '*': 'smart.example',
+    }));
+
+  it('replaces them only for an answer that has changed', () => {
+    const hosts = listHosts({ mailServer: { ...mailServer, host: 'moved.example' } });
+    assert.deepEqual([hosts['edited.example'], hosts['*']], ['moved.example', 'smart.example']);
   });
 });
 
