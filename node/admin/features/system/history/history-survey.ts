@@ -15,6 +15,8 @@ import { type HistorySummary, historySummarySchema, type LocalHistory } from './
 const inventorySchema = z.object({
   own: historySummarySchema.nullable(),
   copies: z.array(historySummarySchema),
+  /** Its disk has no room for copies. */
+  isFull: z.boolean().optional(),
 });
 
 const INVENTORY = definePeerRequest('history-inventory', z.object({}), inventorySchema);
@@ -57,6 +59,7 @@ export interface SurveyPorts {
   readonly gateways: Pick<OtherGateways, 'self' | 'queryAll'>;
   readonly peerProxy: Pick<PeerProxyClient, 'adminRequest'>;
   readonly findSite: (node: string) => string;
+  readonly hasDiskSpace: () => boolean;
 }
 
 export interface HistorySurveyor {
@@ -70,8 +73,9 @@ export function createHistorySurveyor({
   gateways,
   peerProxy,
   findSite,
+  hasDiskSpace,
 }: SurveyPorts): HistorySurveyor {
-  const readInventory = () => ({ own: local.own(), copies: local.copies() });
+  const readInventory = () => ({ own: local.own(), copies: local.copies(), isFull: !hasDiskSpace() });
 
   async function survey(timeoutMs?: number): Promise<HistorySurvey> {
     const responses = await gateways.queryAll(async (node, isOutdated) => {

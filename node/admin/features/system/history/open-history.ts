@@ -48,7 +48,12 @@ export function openHistory(deps: HistoryDeps) {
     },
   });
   const findSite = (node: string): string => models.gateways.findMember(node)?.site ?? '';
-  const { survey, listCopies, peerHandler } = createHistorySurveyor({ ...deps, local, findSite });
+  const { survey, listCopies, peerHandler } = createHistorySurveyor({
+    ...deps,
+    local,
+    findSite,
+    hasDiskSpace,
+  });
 
   function hasDiskSpace(): boolean {
     const { bavail, bsize } = statfsSync(layout.web);

@@ -3,8 +3,8 @@ import { hash } from 'node:crypto';
 import type { SurveyedGateway, SurveyedHistory } from './history-survey.ts';
 
 /**
- * A member's history is on two of the `available` gateways, at different sites if possible. That of a former member no
- * longer grows, and is on all of them, so that every backup has it. The owner is not returned.
+ * A member's history is on two of the `available` gateways, if possible with free disk space and at different sites. That of a
+ * former member no longer grows, and is on all of them, so that every backup has it. The owner is not returned.
  */
 export function chooseHolders(
   { origin, owner }: SurveyedHistory,
@@ -18,7 +18,8 @@ export function chooseHolders(
     .sort((a, b) => (rank(a) < rank(b) ? -1 : 1));
   const chooseBeside = (first: SurveyedGateway): SurveyedGateway[] => {
     const others = candidates.filter((gateway) => gateway !== first);
-    return [...others.filter(({ site }) => site !== first.site), ...others].slice(0, 1);
+    const withSpace = others.filter(({ inventory }) => !inventory?.isFull);
+    return [...withSpace.filter(({ site }) => site !== first.site), ...withSpace, ...others].slice(0, 1);
   };
   const holders = chooseBeside(owner);
   return available.includes(owner) ? holders : [...holders, ...holders.flatMap(chooseBeside)];

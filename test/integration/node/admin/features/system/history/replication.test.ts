@@ -531,6 +531,16 @@ it('has no copy while its disk is full, and catches up afterwards', async () => 
   assert.deepEqual(await b.countEverywhere(), [1, 1, 1, 1]);
 });
 
+it('puts the copy on another gateway if the preferred one has a full disk', async () => {
+  const a = await start('a', { site: '1' });
+  await start('b', { site: '1' });
+  const c = await start('c', { site: '2' });
+  await a.deliver('anna');
+  Object.assign(c.settings.receive, { freeBytesMin: Number.MAX_SAFE_INTEGER });
+  await pollAll();
+  assert.equal((await a.holders())[0], 'a: a b');
+});
+
 it('raises an alert when a history has had only one copy for ten minutes', async (t) => {
   const a = await start('a');
   const b = await start('b');
