@@ -92,6 +92,7 @@ function describeState(row: Row, nowMs: number): string {
   if (row.notAfterMs !== null && row.notAfterMs < nowMs) return 'expired';
   if (row.usable && row.isTrustedOnFirstUse) return 'trusted on first use';
   if (row.usable) return row.isRevocationUnknown ? 'usable unless revoked' : 'usable';
+  if (row.isRetired) return 'decrypts only';
   if (row.isBeingChecked) return 'being checked';
   return row.trust === 'trusted' ? 'not usable' : row.trust;
 }

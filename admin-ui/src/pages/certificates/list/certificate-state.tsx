@@ -15,6 +15,7 @@ const TONES = {
   usable: 'good',
   expiring: 'warn',
   checking: 'none',
+  retired: 'none',
   unlessRevoked: 'calm',
   firstUse: 'calm',
 } as const;
@@ -26,6 +27,7 @@ export function getCertificateState(row: CertificateRow, nowMs: number): keyof t
   if (row.usable && expiresSoon(row.notAfterMs, nowMs)) return 'expiring';
   if (row.usable && row.isTrustedOnFirstUse) return 'firstUse';
   if (row.usable) return row.isRevocationUnknown ? 'unlessRevoked' : 'usable';
+  if (row.isRetired) return 'retired';
   if (row.isBeingChecked) return 'checking';
   return row.trust === 'undecided' ? 'undecided' : 'notUsable';
 }

@@ -157,6 +157,7 @@ export async function toOwnKeyRow(key: OwnKey, { nowMs }: RowDeps): Promise<Cert
     trust: 'trusted',
     revoked: key.status === 'revoked',
     usable: key.status === 'active' && description.status === 'valid',
+    ...(key.status === 'retired' && { isRetired: true }),
     origin: 'own-key',
   };
 }

@@ -304,6 +304,7 @@ function listProblems(row: CertificateRow, { nowMs, undecidedIds }: RowDeps): st
   if (row.revoked) return ['revoked'];
   if (row.notAfterMs !== null && nowMs > row.notAfterMs) return ['expired'];
   if (nowMs < row.notBeforeMs) return ['not-yet-valid'];
+  if (row.isRetired) return [];
   if (undecidedIds.has(row.id) && row.technology === 'smime') return ['another-in-use'];
   return [row.trust === 'distrusted' ? 'distrusted' : 'not-trusted'];
 }

@@ -25,6 +25,8 @@ export interface CertificateRow {
   readonly revoked: boolean;
   /** Whether the pipeline would use it now. */
   readonly usable: boolean;
+  /** One of our OpenPGP keys that is kept only to decrypt. */
+  readonly isRetired?: true;
   /** The revocation check is still running; request the row again shortly. */
   readonly isBeingChecked?: true;
   /** Set in a past view if its revocation status at that time is not in the event log. */

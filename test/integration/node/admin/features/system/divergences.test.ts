@@ -26,6 +26,7 @@ import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { createOperatorsService } from '#node/admin/features/access/operators/operators-service.ts';
 import { createLocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
 import { watchOfflineConflicts } from '#node/admin/features/mail/queue/offline-conflicts.ts';
+import { toOwnKeyRow } from '#node/admin/features/pki/certificates/certificate-rows.ts';
 import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-openpgp.ts';
 import { divergencesService } from '#node/admin/features/system/divergences/divergences-service.ts';
 import { createDivergenceCleaner } from '#node/admin/features/system/divergences/local-divergences.ts';
@@ -212,6 +213,9 @@ async function assertDecryptsOpenPgp(address: string, keyId: string): Promise<vo
     format: 'binary',
   });
   assert.ok(listDecryptionOpenPgpKeys(current.models, address).some((key) => key.keyId === keyId));
+  const ownKey = current.models.ownKeys.get(keyId)!;
+  const row = await toOwnKeyRow(ownKey, { nowMs: Date.now() } as never);
+  assert.equal(row.isRetired, row.revoked ? undefined : true);
   const exported = await current.deps.keys.exportOpenPgp({ keyId, publicKey, passphrase: 'passphrase' });
   const privateKey = await decryptKey({
     privateKey: await readPrivateKey({ binaryKey: exported }),
