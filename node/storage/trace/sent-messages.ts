@@ -34,6 +34,8 @@ export interface SentRecipient {
   readonly readAtMs: number | null;
   /** The message expired unread, or the recipient closed the mailbox. */
   readonly isDeleted: boolean;
+  /** The notification has bounced or was deleted, so the recipient does not know of the message. */
+  readonly isUnannounced?: true;
 }
 
 export interface SentMessage {

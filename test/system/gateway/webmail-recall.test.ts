@@ -190,7 +190,7 @@ describe('a sender', () => {
     await write(sue, 'ann@mistyped.example', fields, 'Text');
     const notice = await waitForNotice(sue, 'The deed', 'Password: ');
     await waitForNotice(alice, 'Subject: Message not delivered: The deed', 'In-Reply-To: <deed@example.org>');
-    await pageSays(pageIn(notice), /Not read yet/);
+    await pageSays(pageIn(notice), /the notification did not reach this address/);
     await stage.visitor().post(pageIn(notice), { do: 'recall' });
     for (const to of [sue, alice]) await waitForNotice(to, 'Subject: Recalled: The deed');
   });
@@ -204,6 +204,16 @@ describe('a sender', () => {
     await stage.visitor().post(path, { do: 'recall' });
     await waitForNotice(alice, 'Subject: Only the online copy was recalled: The plan', 'The PDF file stays');
     assert.doesNotMatch(await shown(client, '/inbox'), /The plan/);
+  });
+
+  it("finds her own subject in the bounce of a PDF, unless it has the PDF's password", async () => {
+    await stage.setPolicy({});
+    const to = ['pia@mistyped.example'];
+    await stage.send({ to, subject: 'The plan for Pia' });
+    await waitForNotice(alice, 'Subject: Message not delivered: The plan for Pia');
+    const id = await stage.send({ to, subject: 'The plan {pdf-password=violet-harbour-42}' });
+    const bounce = await waitForNotice(alice, 'Subject: Message not delivered', `In-Reply-To: ${id}`);
+    assert.doesNotMatch(textOf(bounce), /violet/);
   });
 
   it('recalls a message that waits for its recipient to choose a password', async () => {

@@ -120,7 +120,7 @@ const accessRank = ({ state, pendingExpiryMs }: CopyState): number =>
   ['pending', 'read', 'unread', 'withdrawn', 'recalled', 'gone'].indexOf(state) - (pendingExpiryMs ? 0.5 : 0);
 
 function toCopyState(
-  { readAtMs, isDeleted, copies }: SentRecipient,
+  { readAtMs, isDeleted, isUnannounced, copies }: SentRecipient,
   copy: OnlineCopy,
   status: MessageStatus,
   nowMs: number,
@@ -140,6 +140,7 @@ function toCopyState(
     state: isRead ? 'read' : 'unread',
     readAtMs: readAtMs ?? undefined,
     wasNotRecalled: recall?.outcome === 'read',
+    isUnannounced,
   } as const;
   if (expire?.outcome === null) return { ...openState, pendingExpiryMs: expire.untilMs };
   const expiresAtMs = expire?.untilMs ?? copy.expiresAtMs ?? undefined;

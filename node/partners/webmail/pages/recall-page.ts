@@ -62,7 +62,8 @@ function rowHtml(language: Language, row: RecallRow): Html {
   const { id, address, part, state, readAtMs, wasNotRecalled, expiresAtMs, pendingExpiryMs } = row;
   const isRemoved = state === 'recalled' || state === 'stopped' || state === 'withdrawn';
   // Nothing reports when the online copy of a PDF is opened.
-  const key = state === 'unread' && part === 'pdf' ? 'online' : state;
+  const unreadKey = row.isUnannounced ? 'unannounced' : 'unread';
+  const key = state === 'unread' ? (part === 'pdf' ? 'online' : unreadKey) : state;
   const stateText =
     readAtMs === undefined
       ? t(`recall.states.${key}`)

@@ -35,6 +35,8 @@ const rowSchema = z.object({
     'notSent',
   ] as const),
   readAtMs: z.number().optional(),
+  /** The notification did not arrive. */
+  isUnannounced: z.boolean().optional(),
   /** A recall came too late. */
   wasNotRecalled: z.boolean().optional(),
   /** Only while the recipient has access. */

@@ -57,6 +57,8 @@ export function createSentMessageFinder(traces: Pick<ClusterTraces, 'get' | 'sea
 const toSentMessage = ({ spoolId, atMs, decision }: MessageTrace): SentMessage | null =>
   decision && { spoolId, atMs, recipients: decision.recipients.map(toSentRecipient) };
 
+const hasFailed = (status: RecipientTrace['status']): boolean => status === 'bounced' || status === 'deleted';
+
 function toSentRecipient({
   recipient,
   end,
@@ -67,7 +69,7 @@ function toSentRecipient({
 }: RecipientTrace): SentRecipient {
   const hasExpired = mailbox.some(({ act }) => act === 'ended');
   // A message whose notification has bounced is in the mailbox nevertheless.
-  const isLost = !missing && !hasExpired && (status === 'bounced' || status === 'deleted');
+  const isLost = !missing && !hasExpired && hasFailed(status);
   // The sender cannot recall an extra copy that a rule made for another address.
   const ownCopies = copies.filter(({ deliverTo }) => deliverTo === recipient);
   const sendStatus = end === 'hold' ? 'waiting' : 'sent';
@@ -77,6 +79,7 @@ function toSentRecipient({
     copies: toOnlineCopies(ownCopies.length > 0 ? ownCopies : copies),
     readAtMs: mailbox.find(({ act }) => act === 'read' || act === 'answered')?.atMs ?? null,
     isDeleted: hasExpired,
+    ...(missing?.purpose === 'notification' && hasFailed(missing.status) && { isUnannounced: true }),
   };
 }
 

@@ -103,6 +103,8 @@ export async function enqueueMessage(
     const baseHeader: QueueHeader = {
       ...withBounceOptions(queued, message, outgoing),
       ...(!outgoing.mailbox && routeOption(outgoing.copy)),
+      ...(outgoing.copy.protection.encrypt === 'pdf' &&
+        message.facts.senderIsOurs && { reportsOn: encodeReportedFields(message) }),
       ...(outgoing.encryptedTo && { encryptedTo: outgoing.encryptedTo }),
       ...(outgoing.proof && { proof: { ...outgoing.proof, id: queueId } }),
       ...(ignoresTlsPolicy(message, ports) && { ignoresTlsDemands: true }),
