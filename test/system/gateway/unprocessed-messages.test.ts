@@ -10,21 +10,22 @@ import type { AddressInfo } from 'node:net';
 import { after, before, it } from 'node:test';
 import type { QuarantineRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { listPartsOnHold } from '#node/cluster/shadow/owner/waiting-messages.ts';
-import { addOurDomain } from '#test/support/gateway/our-domain.ts';
-import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
+import { type WebmailStage, webmailStage } from '#test/support/gateway/webmail-stage.ts';
 import { cli } from '#test/support/node/admin/cli/cli-run.ts';
 
 const WAIT_MS = 60_000;
 const alice = 'alice@example.org';
 const keyServer = createServer((_, response) => void response.writeHead(429).end());
+let stage: WebmailStage;
 let gateway: Gateway;
 
 before(async () => {
   await once(keyServer.listen(0, '127.0.0.1'), 'listening');
-  gateway = await runGateway({ fetch: { allowPrivate: ['127.0.0.0/8'] } });
-  await addOurDomain(gateway, 'example.org');
+  stage = await webmailStage({ fetch: { allowPrivate: ['127.0.0.0/8'] } });
+  gateway = stage.gateway;
   const server = `hkp://127.0.0.1:${(keyServer.address() as AddressInfo).port}`;
   const search = { sources: [{ kind: 'hkp', name: 'Keys', server, vouches: true }] };
   await gateway.admin.mutate('keySearch.set', { search, reason: 'test' });
@@ -104,4 +105,23 @@ it('deletes by domain only a message that has no recipient elsewhere, and says s
     gateway.delivered.flatMap(({ recipients }) => recipients),
     [alice],
   );
+});
+
+it('discloses a webmail password with the next message if the first was deleted by domain', async () => {
+  const mia = 'mia@five.example';
+  const signed = 'signed@five.example';
+  const sign = { do: 'sign', timeStamp: 'required' };
+  const encrypt = { do: 'encrypt', methods: ['webmail'], otherwise: 'hold' };
+  await stage.publish([
+    { name: 'Signed', when: { recipient: [signed] }, passes: [{ actions: [sign] }] },
+    { name: 'Webmail', when: { always: true }, passes: [{ actions: [encrypt] }] },
+  ] as never);
+  await stage.send({ to: [mia, signed], subject: 'First' }); // Opens the account, and then waits for a timestamp.
+  await until(
+    async () => /no time stamp/.test((await rowFor(mia))?.lastAnswer ?? ''),
+    WAIT_MS,
+    gateway.output,
+  );
+  await succeeds('queue', 'delete', '--domain', 'five.example', '--reason', 'sent too early');
+  assert.match(await stage.passwordFor(await stage.send({ to: [mia], subject: 'Second' })), /^\d+$/);
 });

@@ -250,11 +250,26 @@ export function createLocalQueue(
       throw new AdminRefusal(...OUTCOME_REFUSALS[outcome]);
   }
 
+  /** An action on a domain names no messages. Without this record, no later message would disclose the account's password. */
+  async function recordIfFirstWebmailMessage(
+    type: MessageAction['type'],
+    message: SpooledMessage,
+    actor: Actor,
+  ): Promise<void> {
+    const { spoolId } = message;
+    const part = toQueuedPart(message);
+    const accounts = part.recipients.flatMap((address) => deps.models.webmail.listAccounts(address));
+    if (accounts.some((account) => account.spoolId === spoolId))
+      await recordIfPossible(type, part, { ...actor, requestId: `${actor.requestId}|${spoolId}` });
+  }
+
   /** Resolves to null if the command is on disk but `send` has not reported its result. */
   async function applyForDomain(request: DomainActionRequest, actor: Actor): Promise<CommandResult | null> {
     const { act: action, domain, text } = request;
     // The spool comes first: what leaves it meanwhile is then in the queue.
-    const spooled = await applyToSpooledDomain(spoolPorts, await spool.list(), request, actor);
+    const spooled = await applyToSpooledDomain(spoolPorts, await spool.list(), request, actor, (message) =>
+      recordIfFirstWebmailMessage(action === 'remove' ? EVENTS.remove : EVENTS.giveBack, message, actor),
+    );
     const args = { domain, by: actor.actor, reason: actor.reason, ...(text ? { text } : {}) };
     const command = { command: 'each', act: COMMANDS[action], ...args } as const;
     const result = await runQueueCommand(layout, command, Date.now());

@@ -94,6 +94,7 @@ export async function applyToSpooledDomain(
   messages: readonly SpooledMessage[],
   { domain, ...command }: DomainActionRequest,
   actor: Actor,
+  onRemoved: (message: SpooledMessage) => Promise<void>,
 ): Promise<CommandResult> {
   const { act: action } = command;
   const isSelected = createAddressMatcher(domain);
@@ -102,7 +103,10 @@ export async function applyToSpooledDomain(
   const applyTo = async (message: SpooledMessage): Promise<CommandOutcome> => {
     if (message.recipients.length === 0) return 'unread';
     if (isIrreversible && !pendingRecipients(message).every(isSelected)) return 'mixed';
-    return performance.now() < deadlineMs ? applyToSpooled(ports, message, command, actor) : 'busy';
+    if (performance.now() >= deadlineMs) return 'busy';
+    const outcome = await applyToSpooled(ports, message, command, actor);
+    if (isIrreversible && (outcome === 'done' || outcome === 'saved')) await onRemoved(message);
+    return outcome;
   };
   const selected = messages.filter((message) => {
     const isSkipped = (action === 'retry' && message.held) || (action === 'resume' && !message.held);
