@@ -1,4 +1,5 @@
-/** Explains how this gateway's mailer table routes an address. Pure. */
+/** Explains how this gateway's mailer table or a cloud mail server routes an address. Pure. */
+import type { CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
@@ -18,6 +19,10 @@ export interface RouteExplanation {
   readonly pattern: string;
   /** That row's `name`, if the route was requested by name. */
   readonly name?: string;
+  /** The cloud mail server that has the mailbox. Its route comes before `send.routes`, so `row` is null. */
+  readonly cloud?: string;
+  /** The cloud mail servers that deliver their own users' messages to this address, in place of this route. */
+  readonly cloudRelays?: readonly string[];
   /** The names of the routes that a rule can choose instead. */
   readonly named?: readonly string[];
   /** Later rows that also match but are ignored. */
@@ -40,12 +45,43 @@ export interface RouteExplanation {
   readonly lifetimeMs: number;
 }
 
+interface CloudServer {
+  readonly name: string;
+  /** The gateway delivers mail back through it. */
+  readonly returns: boolean;
+  readonly settings: Pick<CloudSettings, 'domains' | 'host' | 'port' | 'wayOut'>;
+}
+
 /** `via` names an existing route that a rule chooses. */
 export function explainRoute(
   { send }: Pick<Settings, 'send'>,
   address: string,
   via?: string,
+  cloudServers: readonly CloudServer[] = [],
 ): RouteExplanation {
+  const route = explainTableRoute(send, address, via);
+  const servers = via === undefined ? cloudServers.filter(({ returns }) => returns) : [];
+  const mailboxServer = servers.find(({ settings }) => settings.domains.includes(getDomain(address)));
+  if (!mailboxServer) {
+    const cloudRelays = servers
+      .filter(({ settings }) => settings.wayOut === 'tenant')
+      .map(({ name }) => name);
+    return { ...route, ...(cloudRelays.length > 0 && { cloudRelays }) };
+  }
+  const { host, port } = mailboxServer.settings;
+  const { named, retryAfterMs, lifetimeMs } = route;
+  return {
+    ...explainTableRoute({ ...send, routes: [] }, address),
+    ...(named && { named }),
+    cloud: mailboxServer.name,
+    hops: [{ host, mx: null, port }],
+    tls: 'verified',
+    retryAfterMs,
+    lifetimeMs,
+  };
+}
+
+function explainTableRoute(send: Settings['send'], address: string, via?: string): RouteExplanation {
   const isMatch = (row: RouteRow): boolean =>
     via === undefined ? createRowFinder([row])(address) !== null : row.name === via;
   const matches = send.routes.flatMap((row, index) => (isMatch(row) ? [index + 1] : []));

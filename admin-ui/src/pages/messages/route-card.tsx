@@ -35,14 +35,17 @@ function RouteResult({ route }: { route: RouteExplanation }) {
   const hops = route.hops.map(({ host, mx, port }) =>
     mx === null ? `${host}:${port}` : t('route.mx', { domain: mx }),
   );
+  const match =
+    route.row === null ? t('route.dns') : t('route.row', { row: route.row, pattern: route.pattern });
   return (
     <div role="status">
       <RowTitle long>
         {route.address} → {hops.join(t(route.takeTurns ? 'route.and' : 'route.else'))}
       </RowTitle>
       <Hint>
-        {route.row === null ? t('route.dns') : t('route.row', { row: route.row, pattern: route.pattern })}{' '}
-        TLS: {route.tls}. {route.named && t('route.named', { names: route.named.join(', ') })}
+        {route.cloud === undefined ? match : t('route.cloud', { name: route.cloud })} TLS: {route.tls}.{' '}
+        {route.named && t('route.named', { names: route.named.join(', ') })}{' '}
+        {route.cloudRelays && t('route.cloudRelays', { names: route.cloudRelays.join(', ') })}
       </Hint>
     </div>
   );

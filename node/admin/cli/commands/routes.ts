@@ -56,12 +56,14 @@ export const commands: Commands = {
     summary: 'Show which server receives mail for an address, and why',
     args: { address: arg('ADDRESS') },
     options: { via: option('NAME', 'Show the named route that a rule chooses') },
-    async run({ settings, print }, { address, via }) {
+    async run({ api, settings, print }, { address, via }) {
       const mailbox = parseMailbox(address);
       if (!mailbox.ok) throw new UsageError('ADDRESS must be an email address');
       if (via !== undefined && findNamedRoute(settings.send.routes, via) === null)
         throw new UsageError(`there is no route named ${via}`);
-      const route = explainRoute(settings, mailbox.address.text, via);
+      // The routes in the settings file can also be explained while the gateway is stopped.
+      const cloudServers = await api.cloud.list.query().catch(() => null);
+      const route = explainRoute(settings, mailbox.address.text, via, cloudServers ?? []);
       const hops = await Promise.all(route.hops.map(describeHop));
       print(
         route,
@@ -73,6 +75,9 @@ export const commands: Commands = {
         route.named !== undefined &&
           via === undefined &&
           `a rule can choose another route (${route.named.join(', ')}); see sealgate policy explain`,
+        route.cloudRelays !== undefined &&
+          `mail from a cloud mail server (${route.cloudRelays.join(', ')}) leaves through that server instead`,
+        cloudServers === null && 'cloud mail servers could not be listed; their routes would come first',
       );
     },
   }),
@@ -206,7 +211,8 @@ function findPasswordTarget({ send: { routes } }: Settings, domain: string | und
   return { host, otherHosts, port, tls, user, oauth };
 }
 
-function describeMatch({ row, name, pattern, passedOver: shadowedRows }: RouteExplanation): string {
+function describeMatch({ row, name, cloud, pattern, passedOver: shadowedRows }: RouteExplanation): string {
+  if (cloud !== undefined) return `the cloud mail server ${cloud} has the mailboxes of ${pattern}`;
   if (row === null) return `no row of send.routes matches ${pattern}, so DNS decides`;
   if (name !== undefined) return `row ${row} of send.routes is named ${name}`;
   const rows = shadowedRows.join(', ');

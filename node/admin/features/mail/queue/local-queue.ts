@@ -421,7 +421,7 @@ export function createLocalQueue(
     explainRoute(address: string, via?: string) {
       if (via !== undefined && findNamedRoute(deps.settings.send.routes, via) === null)
         throw new AdminRefusal('unknown', 'queue.noRoute');
-      return explainRoute(deps.settings, address, via);
+      return explainRoute(deps.settings, address, via, deps.models.cloudServers.all());
     },
     applyRemovals,
     applyHolds,

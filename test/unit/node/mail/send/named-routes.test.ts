@@ -22,6 +22,23 @@ it('uses a named route, with its TLS level, user and lifetime, only when it is c
   assert.deepEqual(summary(), [3, 'smart.example', 'opportunistic', null, settings.send.lifetimeMs]);
 });
 
+it('explains that a cloud mail server with a return route comes before the table', () => {
+  const cloud = { domains: ['example.org'], host: 'tenant.example', port: 25, wayOut: 'tenant' as const };
+  const summary = (address: string, returns: boolean, via?: string) => {
+    const route = explainRoute(settings, address, via, [{ name: 'm365', returns, settings: cloud }]);
+    return [route.hops[0]?.host, route.tls, route.cloud, route.cloudRelays];
+  };
+  assert.deepEqual(summary('jo@Example.org', true), ['tenant.example', 'verified', 'm365', undefined]);
+  assert.deepEqual(summary('jo@example.net', true), ['smart.example', 'opportunistic', undefined, ['m365']]);
+  assert.deepEqual(summary('jo@example.org', false), [
+    'smart.example',
+    'opportunistic',
+    undefined,
+    undefined,
+  ]);
+  assert.equal(summary('jo@example.org', true, 'clinic')[0], 'relay.example');
+});
+
 it('offers a reserved route only to its organisation', () => {
   assert.deepEqual(
     [null, 'north', 'south'].map((owner) => listRouteNames(settings, owner)),
