@@ -42,7 +42,7 @@ export function protectedBy(method: 'smime' | 'openpgp' | 'pdf'): RuleSet['rules
 
 export async function benchGateway(
   nextHopPort: number,
-  rules: RuleSet['rules'],
+  rules: RuleSet | RuleSet['rules'],
   settings: Record<string, object> = {},
   program?: string,
   node?: string,
@@ -59,7 +59,7 @@ export async function benchGateway(
 }
 
 /** Sets up the benchmark's domain and rules. */
-export async function furnish(gateway: Gateway, rules: RuleSet['rules']): Promise<void> {
+export async function furnish(gateway: Gateway, rules: RuleSet | RuleSet['rules']): Promise<void> {
   await gateway.admin.mutate('people.addDomain', { domain: 'example.org', reason: 'bench' });
   await publish(gateway, rules);
 }

@@ -1,25 +1,17 @@
 /**
  * P41: the CPU time of an S/MIME message with the default keys and a connection per message, as STARTTLS, DKIM and the
- * wizard's rules with `health` are added one after the other. One gateway carries all four steps: the recipient's domain
- * selects a route with or without TLS, the sender's domain has DKIM keys or none, and the rules are published for each turn.
+ * wizard's rules with `health` are added one after the other. The recipient's domain selects a route with or without TLS,
+ * and the sender's domain has DKIM keys or none. The wizard's rules have a gateway of their own, because publishing them
+ * for each turn would measure their compilation.
  */
 import assert from 'node:assert/strict';
 import { createSecureContext } from 'node:tls';
+import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
-import { until } from '#test/support/gateway/until.ts';
 import { TlsClient } from './bare-smtp.ts';
-import {
-  benchGateway,
-  importFile,
-  latestMessage,
-  PARTNER,
-  PASS_THROUGH,
-  protectedBy,
-  publish,
-  SENDER,
-} from './bench-gateway.ts';
+import { benchGateway, importFile, latestMessage, PARTNER, protectedBy, SENDER } from './bench-gateway.ts';
 import { alternate, digits, median, type Result, rowOf } from './bench-row.ts';
-import { mailAuthority } from './mail-authority.ts';
+import { type MailAuthority, mailAuthority } from './mail-authority.ts';
 import { coverNote, letterEntity } from './ordinary-mail.ts';
 import { type ProcessTime, timesDuring } from './processor-time.ts';
 import {
@@ -38,7 +30,6 @@ const DKIM_DOMAIN = 'signed.example';
 const TLS_DOMAIN = 'tls.example';
 const TLS_PARTNER = `bob@${TLS_DOMAIN}`;
 const BARE_RULES = protectedBy('smime');
-const PUBLISHED_MS = 30_000;
 const PROCESSES = ['receive', 'protect', 'keys', 'send', 'web'];
 
 interface Step {
@@ -48,11 +39,13 @@ interface Step {
   readonly health: boolean;
 }
 
+const BARE: Step = { title: 'bare', tls: false, dkim: false, health: false };
+const PRODUCTION: Step = { title: '+ `health`', tls: true, dkim: true, health: true };
 const STEPS: readonly Step[] = [
-  { title: 'bare', tls: false, dkim: false, health: false },
+  BARE,
   { title: '+ STARTTLS', tls: true, dkim: false, health: false },
   { title: '+ DKIM', tls: true, dkim: true, health: false },
-  { title: '+ `health`', tls: true, dkim: true, health: true },
+  PRODUCTION,
 ];
 
 interface Size {
@@ -76,7 +69,7 @@ const SIZES: readonly Size[] = [
 ];
 
 interface Stand {
-  readonly gateway: Gateway;
+  gatewayFor(step: Step): Gateway;
   readonly sink: TimedSink;
   readonly tls: TlsClient;
 }
@@ -86,11 +79,16 @@ type Costs = ReadonlyMap<string, ProcessTime>;
 
 const total = (costs: Costs): number => [...costs.values()].reduce((sum, { all }) => sum + all, 0);
 
-async function send({ gateway, sink, tls }: Stand, step: Step, entity: string, count: number): Promise<void> {
+async function send(
+  { gatewayFor, sink, tls }: Stand,
+  step: Step,
+  entity: string,
+  count: number,
+): Promise<void> {
   const from = step.dkim ? `alice@${DKIM_DOMAIN}` : SENDER;
   const to = [step.tls ? TLS_PARTNER : PARTNER];
   await sendLoad(sink, {
-    port: gateway.insidePort,
+    port: gatewayFor(step).insidePort,
     from,
     to,
     messages: repeated(messageOf(from, to, entity), count),
@@ -106,31 +104,22 @@ async function assertLatest(gateway: Gateway, rule: string): Promise<void> {
   assert.match(protections.join(), /signed and encrypted/);
 }
 
-/** Publishes the step's rules. The wizard's are in effect once they find health data in the last line of a letter. */
-async function switchRules(stand: Stand, step: Step): Promise<void> {
-  await publish(stand.gateway, step.health ? wizardRules() : BARE_RULES);
-  const expected = step.health ? HEALTH_RULE : BARE_RULES[0]!.name;
-  const isInEffect = async (): Promise<boolean> => {
-    await send(stand, step, letterEntity(20 * KB, HEALTH_DATA), 1);
-    return (await latestMessage(stand.gateway)).outcomes[0]?.rule === expected;
-  };
-  await until(isInEffect, PUBLISHED_MS, () => `the rule "${expected}" does not apply`);
-}
-
 async function costsOf(stand: Stand, step: Step, size: Size): Promise<Costs> {
+  const gateway = stand.gatewayFor(step);
   const entity = size.entity();
   const count = scaled(size.count);
-  if (step.health || step === STEPS[0]) await switchRules(stand, step);
-  await send(stand, step, entity, Math.ceil(count / 10)); // Every worker compiles the rules.
-  const times = await timesDuring(stand.gateway, () => send(stand, step, entity, count));
+  const times = await timesDuring(gateway, () => send(stand, step, entity, count));
   assertTransport(stand.sink.arrivals, { tlsIn: step.tls, tlsOut: step.tls, dkim: step.dkim });
-  await assertLatest(stand.gateway, step.health ? size.rule : BARE_RULES[0]!.name);
+  await assertLatest(gateway, step.health ? size.rule : BARE_RULES[0]!.name);
   return new Map([...times].map(([name, { all, main }]) => [name, { all: all / count, main: main / count }]));
 }
 
 async function sizeRows(stand: Stand, size: Size): Promise<Result[]> {
   const sides = Object.fromEntries(STEPS.map((step) => [step.title, () => costsOf(stand, step, size)]));
-  const [, ...rounds] = await alternate(1 + ROUNDS, sides); // The first round is the warm-up.
+  // Both gateways warm up with the same number of messages.
+  for (const step of STEPS)
+    await send(stand, step, size.entity(), scaled(size.count * (step.health ? 3 : 1)));
+  const rounds = await alternate(ROUNDS, sides);
   const details = STEPS.map(({ title }): Result => {
     const cell = (of: (costs: Costs) => number): string =>
       digits(median(rounds.map((round) => of(round[title]!))));
@@ -144,8 +133,8 @@ async function sizeRows(stand: Stand, size: Size): Promise<Result[]> {
     return { table: 'settings', cells };
   });
   const pairs = rounds.map((round) => ({
-    product: total(round[STEPS.at(-1)!.title]!),
-    anchor: total(round[STEPS[0]!.title]!),
+    product: total(round[PRODUCTION.title]!),
+    anchor: total(round[BARE.title]!),
   }));
   return [
     ...details,
@@ -153,22 +142,38 @@ async function sizeRows(stand: Stand, size: Size): Promise<Result[]> {
   ];
 }
 
-export async function bench(): Promise<Result[]> {
-  using ca = mailAuthority();
-  using sink = await timedSink(createSecureContext(ca.server()));
+async function startGateway(
+  cleanup: AsyncDisposableStack,
+  sink: TimedSink,
+  ca: MailAuthority,
+  rules: RuleSet | RuleSet['rules'],
+): Promise<Gateway> {
   const nextHop = { host: '127.0.0.1', port: sink.port };
   const routes = [
     { domain: TLS_DOMAIN, ...nextHop },
     { domain: '*', ...nextHop, tls: 'none' },
   ];
-  await using gateway = await benchGateway(sink.port, PASS_THROUGH, { send: { routes } });
+  const gateway = cleanup.use(await benchGateway(sink.port, rules, { send: { routes } }));
   await gateway.admin.mutate('people.addDomain', { domain: DKIM_DOMAIN, reason: 'bench' });
   await signWithDkim(gateway, DKIM_DOMAIN);
+  for (const name of ['ca.pem', 'plain.pem', 'tls.pem']) await importFile(gateway, ca.at(name));
+  return gateway;
+}
+
+export async function bench(): Promise<Result[]> {
+  await using cleanup = new AsyncDisposableStack();
+  const ca = cleanup.use(mailAuthority());
+  const sink = cleanup.use(await timedSink(createSecureContext(ca.server())));
   ca.person('plain', PARTNER, 3072);
   ca.person('tls', TLS_PARTNER, 3072);
-  for (const name of ['ca.pem', 'plain.pem', 'tls.pem']) await importFile(gateway, ca.at(name));
+  const withoutHealth = await startGateway(cleanup, sink, ca, BARE_RULES);
+  const withHealth = await startGateway(cleanup, sink, ca, wizardRules());
+  const gatewayFor = ({ health }: Step): Gateway => (health ? withHealth : withoutHealth);
+  const stand = { gatewayFor, sink, tls: new TlsClient() };
+  // The rule reads a letter to its last line.
+  await send(stand, PRODUCTION, letterEntity(20 * KB, HEALTH_DATA), 1);
+  await assertLatest(withHealth, HEALTH_RULE);
 
-  const stand = { gateway, sink, tls: new TlsClient() };
   const selected = listedIn(
     'BENCH_SIZES',
     SIZES.map(({ name }) => name),
