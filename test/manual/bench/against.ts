@@ -1,6 +1,6 @@
 /**
- * Runs P1 to P6 against an earlier commit, alternating the two gateways on this machine, to show whether a change has
- * cost speed. Ratios against other programs cannot show that, because they vary by a fifth between machines.
+ * Runs P1 to P6, and the bare path of P41, against an earlier commit, alternating the two gateways on this machine, to show
+ * whether a change has cost speed. Ratios against other programs cannot show that: they vary by a fifth between machines.
  */
 
 import { execFileSync } from 'node:child_process';
@@ -10,16 +10,21 @@ import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { PROGRAM } from '#test/support/program.ts';
 import { benchGateway, importFile, PARTNER, PASS_THROUGH, protectedBy, SENDER } from './bench-gateway.ts';
-import { type BenchRow, type Round, rowOf } from './bench-row.ts';
+import { type BenchRow, inRounds, type Round, rowOf } from './bench-row.ts';
 import { gpgHome } from './gpg-home.ts';
 import { type MailAuthority, mailAuthority } from './mail-authority.ts';
-import { type CountingSink, countingSink, type Load, throughput } from './mail-load.ts';
+import { countingSink, type Load, throughput } from './mail-load.ts';
+import { measuredSizes } from './measured-sizes.ts';
+import { gatewayTime } from './processor-time.ts';
+import { messageOf } from './sample-messages.ts';
 import { ROUNDS, scaled } from './scale.ts';
 import { createSmimeUsers, importSmimeUsers, incomingFile } from './smime-users.ts';
+import { repeated, sendLoad, timedSink } from './timed-load.ts';
 
 const LONG_ROUNDS = 3 * ROUNDS;
 const MAILS = scaled(1000);
 const WARM_UP_MAILS = scaled(1500);
+const WARM_UP_ROUNDS = 3;
 const BUILD = `import * as p from './deploy/prepare.mjs'; p.ensureInstalled({ withTools: true }); p.ensureProgramBuilt();`;
 
 interface Measure extends Pick<Load, 'from' | 'to' | 'keepConnections' | 'file'> {
@@ -33,8 +38,19 @@ interface Setting {
   readonly measures: readonly Measure[];
 }
 
+interface EarlierProgram {
+  readonly commit: string;
+  readonly main: string;
+  readonly node: string;
+}
+
+interface Sides {
+  readonly product: Gateway;
+  readonly anchor: Gateway;
+}
+
 /** Builds a commit's program with that commit's own build. It runs on the Node.js of its own lockfile. */
-function buildCommit(commit: string): { main: string; node: string } {
+function buildCommit(commit: string): EarlierProgram {
   const folder = resolve('.build/earlier', commit);
   if (!existsSync(folder)) {
     const archive = execFileSync('git', ['archive', commit], { maxBuffer: 2 ** 30 });
@@ -43,6 +59,7 @@ function buildCommit(commit: string): { main: string; node: string } {
   }
   execFileSync(process.execPath, ['--input-type=module', '-e', BUILD], { cwd: folder, stdio: 'inherit' });
   return {
+    commit,
     main: join(folder, 'dist/main.js'),
     node: join(folder, `node_modules/node-linux-${process.arch}/bin/node`),
   };
@@ -81,30 +98,19 @@ function settingsOf(ca: MailAuthority, openPgpKey: string): Setting[] {
   ];
 }
 
+/** `turn` measures one gateway. */
 async function roundsOf(
-  measure: Measure,
-  sink: CountingSink,
-  gateways: readonly Gateway[],
+  { product, anchor }: Sides,
+  turn: (gateway: Gateway) => Promise<number>,
 ): Promise<Round[]> {
-  const side = (at: number, mails: number): Promise<number> => {
-    const { insidePort, outsidePort } = gateways[at] as Gateway;
-    return throughput({ ...measure, port: measure.file ? outsidePort : insidePort, sink, mails });
-  };
-  for (const at of [0, 1]) await side(at, WARM_UP_MAILS);
-  const rounds: Round[] = [];
-  for (let i = 0; i < LONG_ROUNDS; i++) {
+  return inRounds(LONG_ROUNDS, async (round) => {
     // Alternate which side goes first, because the second is slowed while the first is still indexing its traces.
-    const first = await side(i % 2, MAILS);
-    const second = await side(1 - (i % 2), MAILS);
-    rounds.push(i % 2 === 0 ? { product: first, anchor: second } : { product: second, anchor: first });
-  }
-  return rounds;
+    if (round % 2 === 0) return { product: await turn(product), anchor: await turn(anchor) };
+    return { anchor: await turn(anchor), product: await turn(product) };
+  });
 }
 
-export async function benchAgainst(name: string): Promise<BenchRow[]> {
-  const asked = ['rev-parse', '--short', '--verify', '--end-of-options', `${name}^{commit}`];
-  const commit = execFileSync('git', asked, { encoding: 'utf8' }).trim();
-  const earlier = buildCommit(commit);
+async function rateRows(earlier: EarlierProgram): Promise<BenchRow[]> {
   await using sink = await countingSink();
   using home = gpgHome();
   using ca = mailAuthority();
@@ -115,9 +121,50 @@ export async function benchAgainst(name: string): Promise<BenchRow[]> {
     await using anchor = await benchGateway(sink.port, rules, {}, earlier.main, earlier.node);
     for (const gateway of [product, anchor]) await furnish?.(gateway);
     for (const measure of measures) {
-      const rounds = await roundsOf(measure, sink, [product, anchor]);
-      rows.push(rowOf(measure.id, `${measure.text}, against commit ${commit}`, 'messages/s', rounds));
+      const rate = ({ insidePort, outsidePort }: Gateway, mails: number): Promise<number> =>
+        throughput({ ...measure, port: measure.file ? outsidePort : insidePort, sink, mails });
+      for (const gateway of [product, anchor]) await rate(gateway, WARM_UP_MAILS);
+      const rounds = await roundsOf({ product, anchor }, (gateway) => rate(gateway, MAILS));
+      rows.push(rowOf(measure.id, `${measure.text}, against commit ${earlier.commit}`, 'messages/s', rounds));
     }
   }
   return rows;
+}
+
+/** The first step of production-cost.ts: RSA-3072 and a connection per message, without TLS, DKIM or content rules. */
+async function bareCostRows(earlier: EarlierProgram): Promise<BenchRow[]> {
+  using sink = await timedSink();
+  using ca = mailAuthority();
+  ca.person('bob', PARTNER, 3072);
+  await using product = await benchGateway(sink.port, protectedBy('smime'), {}, PROGRAM);
+  await using anchor = await benchGateway(sink.port, protectedBy('smime'), {}, earlier.main, earlier.node);
+  for (const gateway of [product, anchor])
+    for (const name of ['ca.pem', 'bob.pem']) await importFile(gateway, ca.at(name));
+  const rows: BenchRow[] = [];
+  for (const { title, count, entity } of measuredSizes()) {
+    const messages = repeated(messageOf(SENDER, [PARTNER], entity), count);
+    const load = {
+      from: SENDER,
+      to: [PARTNER],
+      messages,
+      keepConnections: false,
+      arrivesAs: /enveloped-data/,
+    };
+    const cost = async (gateway: Gateway): Promise<number> => {
+      const beforeMs = await gatewayTime(gateway);
+      await sendLoad(sink, { ...load, port: gateway.insidePort });
+      return ((await gatewayTime(gateway)) - beforeMs) / count;
+    };
+    for (const gateway of [product, anchor]) await inRounds(WARM_UP_ROUNDS, () => cost(gateway));
+    const measure = `CPU time of bare S/MIME, ${title}, against commit ${earlier.commit}`;
+    rows.push(rowOf('P41', measure, 'ms', await roundsOf({ product, anchor }, cost)));
+  }
+  return rows;
+}
+
+/** With `onlyCost`, the rates are left out. */
+export async function benchAgainst(name: string, onlyCost: boolean): Promise<BenchRow[]> {
+  const asked = ['rev-parse', '--short', '--verify', '--end-of-options', `${name}^{commit}`];
+  const earlier = buildCommit(execFileSync('git', asked, { encoding: 'utf8' }).trim());
+  return [...(onlyCost ? [] : await rateRows(earlier)), ...(await bareCostRows(earlier))];
 }

@@ -11,6 +11,8 @@ export interface BenchRow {
   readonly ratio: number;
   readonly range: readonly [number, number];
   readonly unit: string;
+  /** The product's lowest and highest figure, for a comparison that the manual quotes as a range. */
+  readonly productRange?: readonly [number, number];
 }
 
 /** A line of one of the page's other tables. */
@@ -45,6 +47,15 @@ export function rowOf(id: string, measure: string, unit: string, rounds: readonl
     ratio: median(ratios),
     range: [Math.min(...ratios), Math.max(...ratios)],
     unit,
+  };
+}
+
+/** A comparison of rates that also keeps the range of the product's own. */
+export function rateRow(id: string, measure: string, rounds: readonly Round[]): BenchRow {
+  const rates = rounds.map(({ product }) => product);
+  return {
+    ...rowOf(id, measure, 'messages/s', rounds),
+    productRange: [Math.min(...rates), Math.max(...rates)],
   };
 }
 

@@ -2,7 +2,9 @@
 import type { Result } from './bench-row.ts';
 
 export const BENCHMARKS: Record<string, () => Promise<{ bench(): Promise<Result[]> }>> = {
+  production: () => import('./production.ts'),
   'production-cost': () => import('./production-cost.ts'),
+  'tls-relay': () => import('./tls-relay.ts'),
   'pass-through': () => import('./pass-through.ts'),
   smime: () => import('./smime.ts'),
   openpgp: () => import('./openpgp.ts'),

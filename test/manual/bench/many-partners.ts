@@ -111,14 +111,25 @@ export async function trustedAuthority(gateway: Gateway): Promise<TestCertificat
 }
 
 /** Adds certificates for the external users numbered [from, to). Earlier ones are already known. */
-export async function addPartners(
+export function addPartners(
   gateway: Gateway,
   issuer: TestCertificate,
   from: number,
   to: number,
 ): Promise<void> {
   const nowMs = Date.now();
-  await record(gateway, from, to, (n) => arrivalOf(partnerCertificate(n, issuer, nowMs), nowMs));
+  return addCertificates(gateway, from, to, (n) => partnerCertificate(n, issuer, nowMs));
+}
+
+/** Adds the certificates numbered [from, to) to a gateway that has `from` already. */
+export async function addCertificates(
+  gateway: Gateway,
+  from: number,
+  to: number,
+  certificateFor: (n: number) => X509Certificate,
+): Promise<void> {
+  const nowMs = Date.now();
+  await record(gateway, from, to, (n) => arrivalOf(certificateFor(n), nowMs));
   const known = (): Promise<{ total: number }> => gateway.admin.query('certificates.list', { search: '' });
   await until(
     async () => (await known()).total >= to,

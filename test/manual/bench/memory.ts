@@ -1,8 +1,19 @@
 /** P13 and P14: the memory of an idle gateway, and its additional peak while large messages are signed and encrypted. */
 import { setTimeout as wait } from 'node:timers/promises';
-import { benchGateway, importPartner, PARTNER, processesOf, protectedBy, SENDER } from './bench-gateway.ts';
+import { freePort } from '#test/support/free-port.ts';
+import { serversInSync } from '#test/support/gateway/built-in-webmail.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import {
+  benchGateway,
+  importPartner,
+  NO_NEXT_HOP,
+  PARTNER,
+  processesOf,
+  protectedBy,
+  SENDER,
+} from './bench-gateway.ts';
 import { type BenchRow, figureOf, rowOf } from './bench-row.ts';
-import { gatewayMb, peakMb, resetPeak, residentMb } from './process-memory.ts';
+import { peakMb, resetPeak, residentMb, treeMb } from './process-memory.ts';
 import { KB, MB, messageOf, textEntity } from './sample-messages.ts';
 import { scaled } from './scale.ts';
 import { repeated, sendLoad, timedSink } from './timed-load.ts';
@@ -13,15 +24,28 @@ const SETTLE_MS = 5000; // Long enough for all startup work to finish.
 const largest = (values: Map<string, number>): [string, number] =>
   [...values].reduce((a, b) => (b[1] > a[1] ? b : a));
 
+/** After a normal start, because the very first one compiles everything. */
+async function idleMb(gateway: Gateway): Promise<number> {
+  await gateway.stop();
+  await gateway.start();
+  await wait(SETTLE_MS);
+  return treeMb(gateway.process().pid!);
+}
+
+async function idleMbWithWebmail(): Promise<number> {
+  const webmail = { builtIn: true, address: '127.0.0.1', port: await freePort(), linkPort: await freePort() };
+  await using gateway = await benchGateway(NO_NEXT_HOP, protectedBy('smime'), { webmail });
+  await serversInSync(gateway, ['test-gateway']);
+  return await idleMb(gateway);
+}
+
 export async function bench(): Promise<BenchRow[]> {
+  const withWebmail = await idleMbWithWebmail(); // First and alone: two gateways would share the program's pages.
   using sink = await timedSink();
   await using gateway = await benchGateway(sink.port, protectedBy('smime'));
   await importPartner(gateway);
-  await gateway.stop();
-  await gateway.start(); // Measure a normal start, because the very first one compiles everything.
-  await wait(SETTLE_MS);
+  const idlePss = await idleMb(gateway);
   const pids = processesOf(gateway);
-  const idlePss = gatewayMb(gateway, 'Pss');
 
   /** The peak of each process while this many messages of this size are processed. */
   async function peaks(sizeBytes: number, count: number): Promise<Map<string, number>> {
@@ -51,6 +75,7 @@ export async function bench(): Promise<BenchRow[]> {
       [mb],
     ),
     rowOf('P13', 'peak for a 100 MB message, against a 50 MB message', 'MB', [{ product, anchor }]),
-    figureOf('P14', `idle, PSS of all ${pids.size} processes`, 'MB', [idlePss]),
+    figureOf('P14', 'idle, PSS of all processes', 'MB', [idlePss]),
+    figureOf('P14', 'idle with webmail, PSS of all processes', 'MB', [withWebmail]),
   ];
 }

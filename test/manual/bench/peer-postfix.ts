@@ -20,6 +20,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '#test/support/free-port.ts';
+import type { MailAuthority } from './mail-authority.ts';
 import { answering, POSTFIX_ENV } from './mail-load.ts';
 import type { Peer } from './peer-haraka.ts';
 
@@ -58,10 +59,22 @@ export interface PostfixPeer extends Peer {
   readonly filterPorts: Readonly<Record<string, number>>;
 }
 
-/** Each of `filters` reads a message on standard input (the file `in.$$`) and writes the result to standard output. */
+/** Debian's settings for opportunistic TLS on both hops, with the certificate that `ca.server()` has made. */
+export const tlsSettings = (ca: MailAuthority): string => `smtpd_tls_cert_file = ${ca.at('server.pem')}
+smtpd_tls_key_file = ${ca.at('server.key')}
+smtpd_tls_security_level = may
+smtp_tls_security_level = may
+smtp_tls_session_cache_database = btree:$data_directory/smtp_scache
+`;
+
+/**
+ * Each of `filters` reads a message on standard input (the file `in.$$`) and writes the result to standard output. `$2` is
+ * the sender, and `$4` the recipient. `settings` are further lines of main.cf.
+ */
 export async function postfixPeer(
   sinkPort: number,
   filters: Record<string, string> = {},
+  settings = '',
 ): Promise<PostfixPeer> {
   const root = mkdtempSync(join(tmpdir(), 'sealgate-bench-postfix-'));
   chmodSync(root, 0o755);
@@ -87,7 +100,7 @@ maillog_file_prefixes = ${root}
 smtpd_forbid_bare_newline_exclusions =
 message_size_limit = 0
 mailbox_size_limit = 0
-${Object.keys(filters)
+${settings}${Object.keys(filters)
   .map((name) => `${name}_destination_concurrency_limit = ${FILTERS_MAX}\n`)
   .join('')}`;
   writeFileSync(at('config/main.cf'), main);

@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { processesOf } from './bench-gateway.ts';
+import { sumOverTree } from './process-tree.ts';
 
 const fieldMb = (path: string, field: string): number =>
   Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(readFileSync(path, 'utf8'))?.[1]) / 1000;
@@ -22,3 +23,7 @@ export const gatewayMb = (gateway: Gateway, field: 'Pss' | 'Pss_Anon'): number =
     (sum, pid) => sum + fieldMb(`/proc/${pid}/smaps_rollup`, field),
     0,
   );
+
+/** The PSS of a process and all its descendants, such as the readers of documents. One that is exiting has none. */
+export const treeMb = (pid: number): number =>
+  sumOverTree(pid, (member) => fieldMb(`/proc/${member}/smaps_rollup`, 'Pss') || 0);

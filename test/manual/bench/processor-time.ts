@@ -1,7 +1,8 @@
 /** The CPU time of a gateway or a comparison server, as reported by the kernel. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { processesOf } from './bench-gateway.ts';
+import { sumOverTree } from './process-tree.ts';
 
 const TICK_MS = 10; // USER_HZ. Unlike the more precise per-thread times, this counter includes threads that have exited.
 
@@ -16,18 +17,7 @@ function ownTime(pid: number): number {
 }
 
 /** Milliseconds so far, including all descendants. */
-export function treeTime(pid: number): number {
-  try {
-    const children = readdirSync(`/proc/${pid}/task`).flatMap(
-      (task) => readFileSync(`/proc/${pid}/task/${task}/children`, 'latin1').match(/\d+/g) ?? [],
-    );
-    return children.reduce((sum, child) => sum + treeTime(Number(child)), ownTime(pid));
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code !== 'ENOENT' && code !== 'ESRCH') throw error;
-    return 0;
-  }
-}
+export const treeTime = (pid: number): number => sumOverTree(pid, ownTime);
 
 /** Unlike `ownTime`, exact to the nanosecond. */
 export const threadTime = (pid: number, thread: number | string = pid): number =>

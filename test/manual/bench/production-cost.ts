@@ -12,7 +12,8 @@ import { TlsClient } from './bare-smtp.ts';
 import { benchGateway, importFile, latestMessage, PARTNER, protectedBy, SENDER } from './bench-gateway.ts';
 import { alternate, digits, median, type Result, rowOf } from './bench-row.ts';
 import { type MailAuthority, mailAuthority } from './mail-authority.ts';
-import { coverNote, letterEntity } from './ordinary-mail.ts';
+import { type MeasuredSize, measuredSizes } from './measured-sizes.ts';
+import { letterEntity } from './ordinary-mail.ts';
 import { type ProcessTime, timesDuring } from './processor-time.ts';
 import {
   assertTransport,
@@ -22,8 +23,8 @@ import {
   signWithDkim,
   wizardRules,
 } from './production-settings.ts';
-import { entityWith, KB, MB, messageOf, randomAttachment } from './sample-messages.ts';
-import { listedIn, ROUNDS, scaled } from './scale.ts';
+import { KB, messageOf } from './sample-messages.ts';
+import { ROUNDS } from './scale.ts';
 import { repeated, sendLoad, type TimedSink, timedSink } from './timed-load.ts';
 
 const DKIM_DOMAIN = 'signed.example';
@@ -46,26 +47,6 @@ const STEPS: readonly Step[] = [
   { title: '+ STARTTLS', tls: true, dkim: false, health: false },
   { title: '+ DKIM', tls: true, dkim: true, health: false },
   PRODUCTION,
-];
-
-interface Size {
-  readonly name: string;
-  readonly title: string;
-  readonly count: number;
-  /** The wizard's rule that takes such a message. */
-  readonly rule: string;
-  entity(): string;
-}
-
-const SIZES: readonly Size[] = [
-  { name: '20kb', title: '20 KB', count: 400, rule: ORDINARY_RULE, entity: () => letterEntity(20 * KB) },
-  {
-    name: '1mb',
-    title: '1 MB',
-    count: 60,
-    rule: HEALTH_RULE, // The attachment is unreadable.
-    entity: () => entityWith(randomAttachment(MB), coverNote()),
-  },
 ];
 
 interface Stand {
@@ -104,21 +85,20 @@ async function assertLatest(gateway: Gateway, rule: string): Promise<void> {
   assert.match(protections.join(), /signed and encrypted/);
 }
 
-async function costsOf(stand: Stand, step: Step, size: Size): Promise<Costs> {
+async function costsOf(stand: Stand, step: Step, size: MeasuredSize): Promise<Costs> {
   const gateway = stand.gatewayFor(step);
-  const entity = size.entity();
-  const count = scaled(size.count);
+  const { entity, count, isReadable } = size;
   const times = await timesDuring(gateway, () => send(stand, step, entity, count));
   assertTransport(stand.sink.arrivals, { tlsIn: step.tls, tlsOut: step.tls, dkim: step.dkim });
-  await assertLatest(gateway, step.health ? size.rule : BARE_RULES[0]!.name);
+  const wizardRule = isReadable ? ORDINARY_RULE : HEALTH_RULE;
+  await assertLatest(gateway, step.health ? wizardRule : BARE_RULES[0]!.name);
   return new Map([...times].map(([name, { all, main }]) => [name, { all: all / count, main: main / count }]));
 }
 
-async function sizeRows(stand: Stand, size: Size): Promise<Result[]> {
+async function sizeRows(stand: Stand, size: MeasuredSize): Promise<Result[]> {
   const sides = Object.fromEntries(STEPS.map((step) => [step.title, () => costsOf(stand, step, size)]));
   // Both gateways warm up with the same number of messages.
-  for (const step of STEPS)
-    await send(stand, step, size.entity(), scaled(size.count * (step.health ? 3 : 1)));
+  for (const step of STEPS) await send(stand, step, size.entity, size.count * (step.health ? 3 : 1));
   const rounds = await alternate(ROUNDS, sides);
   const details = STEPS.map(({ title }): Result => {
     const cell = (of: (costs: Costs) => number): string =>
@@ -174,12 +154,8 @@ export async function bench(): Promise<Result[]> {
   await send(stand, PRODUCTION, letterEntity(20 * KB, HEALTH_DATA), 1);
   await assertLatest(withHealth, HEALTH_RULE);
 
-  const selected = listedIn(
-    'BENCH_SIZES',
-    SIZES.map(({ name }) => name),
-  );
   const rows: Result[] = [];
-  for (const size of SIZES) if (selected.includes(size.name)) rows.push(...(await sizeRows(stand, size)));
+  for (const size of measuredSizes()) rows.push(...(await sizeRows(stand, size)));
   console.error(`STARTTLS to the gateway: ${stand.tls.summary()}`);
   return rows;
 }

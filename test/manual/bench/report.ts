@@ -10,12 +10,13 @@ function cellsOf(row: BenchRow): Cells {
     value === null ? '–' : `${target.better === 'more' ? '≥' : '≤'} ${value}`;
   const [low, high] = row.range.map(digits);
   const range = low === high ? '' : `(${low}–${high})`;
+  const productRange = row.productRange ? ` (${row.productRange.map(digits).join('–')})` : '';
   const verdict = { must: limit(target.must), aim: limit(target.aim), reaches: reaches(row, target) };
   if (row.id === 'P27') return { id: row.id, measure: row.measure, slope: digits(row.product), ...verdict };
   return {
     id: row.id,
     measure: row.measure,
-    product: `${digits(row.product)} ${row.unit}`,
+    product: `${digits(row.product)} ${row.unit}${productRange}`,
     anchor: row.anchor === null ? '–' : `${digits(row.anchor)} ${row.unit}`,
     'ratio (range)': (row.anchor === null ? range : `${digits(row.ratio)} ${range}`.trim()) || '–',
     ...verdict,

@@ -40,7 +40,7 @@ if (unknown !== undefined) {
 if (!buildProgram()) process.exit(1); // Measure the built program, as it is installed.
 if (values.against !== undefined) {
   const { benchAgainst } = await import('./against.ts');
-  console.log(tablesOf(await benchAgainst(values.against)).targets);
+  console.log(tablesOf(await benchAgainst(values.against, asked.includes('production-cost'))).targets);
   process.exit(0);
 }
 if (values.write) {

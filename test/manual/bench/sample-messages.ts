@@ -42,13 +42,15 @@ export const withCrLf = (text: string): string => text.replace(/\r?\n/g, '\r\n')
 export const randomAttachment = (messageBytes: number): Buffer =>
   randomBytes(Math.round((messageBytes - TEXT_BYTES) * DECODED_SHARE));
 
+const BINARY_FILE = { name: 'scan.bin', type: 'application/octet-stream' };
+
 /** A text part and one attachment. */
-export const entityWith = (attachment: Buffer, note = textEntity(TEXT_BYTES)): string =>
+export const entityWith = (attachment: Buffer, note = textEntity(TEXT_BYTES), file = BINARY_FILE): string =>
   [
     'Content-Type: multipart/mixed; boundary="part"\r\n',
     `--part\r\n${note}`,
-    '--part\r\nContent-Type: application/octet-stream\r\nContent-Transfer-Encoding: base64',
-    'Content-Disposition: attachment; filename="scan.bin"\r\n',
+    `--part\r\nContent-Type: ${file.type}\r\nContent-Transfer-Encoding: base64`,
+    `Content-Disposition: attachment; filename="${file.name}"\r\n`,
     `${base64Lines(attachment)}--part--\r\n`,
   ].join('\r\n');
 

@@ -62,7 +62,8 @@ const TARGETS: readonly Target[] = [
   // Memory for large messages; when idle.
   less('P13', 'above idle', 150, 64),
   less('P13', '100 MB', 1.1, null),
-  less('P14', '', 280, 200),
+  less('P14', 'with webmail', null, null),
+  less('P14', '', 250, 200),
   // Replay of the log.
   less('P15', 'replay', 2, 1.2),
   less('P15', 'snapshot', 1, null),
@@ -144,21 +145,28 @@ const TARGETS: readonly Target[] = [
   less('P40', 'empty Node.js', 8, 5),
   less('P40', '', 0.4, 0.25),
   // STARTTLS, DKIM and content rules: CPU time against the same message without them.
-  less('P41', 'CPU time', 1.6, 1.3),
+  less('P41', 'against none', 1.6, 1.3),
+  // A gateway with those settings against Postfix with OpenDKIM and a filter; a pair as in P20; figures without a target.
+  more('P41', 'one gateway, against', null, 5),
+  more('P41', 'against one gateway', 0.5, 0.8),
+  more('P41', '', null, null),
   // The mail add-in's preview, in milliseconds.
   less('P42', '', 100, 50),
+  // Relaying with STARTTLS.
+  more('P43', '', null, 1.2),
   // Takeover of a dead gateway's messages, with 15 s leases.
   less('R9', '', 25, 20),
 ];
 
 export function targetOf(row: BenchRow): Target {
-  if (row.measure.includes('against commit')) return more(row.id, '', 1, null); // No loss.
+  if (row.measure.includes('against commit')) return (row.unit === 'ms' ? less : more)(row.id, '', 1, null); // No loss.
   const found = TARGETS.find((t) => t.id === row.id && row.measure.includes(t.measure));
   if (!found) throw new Error(`no target for ${row.id} ${row.measure}`);
   return found;
 }
 
-export function reaches(row: BenchRow, { better, must, aim }: Target): 'aim' | 'must' | 'no' {
+export function reaches(row: BenchRow, { better, must, aim }: Target): 'aim' | 'must' | 'no' | '–' {
+  if (must === null && aim === null) return '–';
   const meets = (limit: number | null): boolean =>
     limit !== null && (better === 'more' ? row.ratio >= limit : row.ratio <= limit);
   if (meets(aim)) return 'aim';

@@ -25,6 +25,8 @@ export interface TimedSink extends Disposable {
   readonly arrivals: Arrival[];
   /** The content of the latest message to this address. */
   latest(recipient: string): Buffer | undefined;
+  /** Frees the contents that `latest` returns. */
+  forget(): void;
 }
 
 /** With `secureContext`, the sink offers STARTTLS. */
@@ -41,6 +43,7 @@ export async function timedSink(secureContext?: SecureContext): Promise<TimedSin
     port: server.port,
     [Symbol.dispose]: server.close,
     arrivals,
+    forget: () => latest.clear(),
     latest: (to) => latest.get(to) && Buffer.concat(latest.get(to)!),
   };
 }

@@ -1,8 +1,10 @@
 /** Sends messages and acts as their next hop, so that it knows the outcome of each. Only messages in flight are kept in memory. */
 import { setTimeout as wait } from 'node:timers/promises';
-import { SMTPServer } from 'smtp-server';
+import { SMTPServer, type SMTPServerOptions } from 'smtp-server';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
+import { mailAuthority } from '../bench/mail-authority.ts';
+import { transportOf } from '../bench/production-settings.ts';
 import { DEFERRED, type MailKind, PDF_SENDER, REFUSED } from './mail-kinds.ts';
 
 const IN_FLIGHT_MAX = 200; // The sender waits for a gateway that cannot keep up.
@@ -13,6 +15,12 @@ const STRIDE = 7919; // A prime, so that the kinds are interleaved instead of se
 const refusal = (responseCode: number, text: string): Error =>
   Object.assign(new Error(text), { responseCode });
 
+/** A bounce starts at the gateway, so it has no first hop. */
+function hasProductionSettings({ zone, comesBack }: MailKind, text: string, isTls: boolean): boolean {
+  const { tlsIn, tlsOut, dkim } = transportOf({ head: text, isTls });
+  return comesBack ? tlsOut : tlsIn && tlsOut && dkim === (zone === 'inside');
+}
+
 export class MailAccount {
   /** Per kind: the messages that arrived exactly once and as expected. */
   readonly arrived = new Map<string, number>();
@@ -20,23 +28,26 @@ export class MailAccount {
   readonly #inFlight = new Map<number, { kind: MailKind; sinceMs: number }>();
   readonly #deferred = new Set<string>();
   readonly #fault: (text: string) => void;
-  readonly #server = new SMTPServer({
+  readonly #server: SMTPServer;
+  readonly #options: SMTPServerOptions = {
     authOptional: true,
-    disabledCommands: ['STARTTLS', 'AUTH'],
+    disabledCommands: ['AUTH'],
     disableReverseLookup: true,
     onRcptTo: ({ address }, _, done) => done(this.#refusalOf(address)),
-    onData: (stream, { envelope }, done) => {
+    onData: (stream, { envelope, secure }, done) => {
       const pieces: Buffer[] = [];
       stream.on('data', (piece: Buffer) => pieces.push(piece));
       stream.on('end', () => {
         for (const { address } of envelope.rcptTo)
-          this.#take(address, Buffer.concat(pieces).toString('latin1'));
+          this.#take(address, Buffer.concat(pieces).toString('latin1'), secure);
         done();
       });
     },
-  });
+  };
 
   constructor(fault: (text: string) => void) {
+    using ca = mailAuthority();
+    this.#server = new SMTPServer({ ...this.#options, ...ca.server() });
     this.#fault = fault;
     this.#server.on('error', (error) => fault(`next hop: ${error.message}`));
   }
@@ -84,7 +95,12 @@ export class MailAccount {
     const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: soak\r\nMessage-ID: <soak-${serial}@client.example>\r\nMIME-Version: 1.0\r\n${entity}`;
     this.#inFlight.set(serial, { kind, sinceMs: performance.now() });
     try {
-      await submit(zone === 'inside' ? gateway.insidePort : gateway.outsidePort, { from, to: [to], mail });
+      await submit(zone === 'inside' ? gateway.insidePort : gateway.outsidePort, {
+        from,
+        to: [to],
+        mail,
+        tls: true,
+      });
     } catch (error) {
       this.#inFlight.delete(serial);
       this.#fault(`mail ${serial} (${kind.name}) was not accepted: ${(error as Error).message}`);
@@ -106,7 +122,7 @@ export class MailAccount {
     return refusal(451, '4.7.1 Try again later');
   }
 
-  #take(recipient: string, text: string): void {
+  #take(recipient: string, text: string, isTls: boolean): void {
     if (recipient === PDF_SENDER) return;
     const serial = Number(/<soak-(\d+)@/.exec(text)?.[1]);
     const { kind } = this.#inFlight.get(serial) ?? {};
@@ -115,6 +131,8 @@ export class MailAccount {
       this.#fault(`a mail to ${recipient} came twice, or unasked:\n${text.slice(0, 1500)}`);
     else if (recipient !== (kind.comesBack ? kind.from : kind.to(serial)) || !kind.arrivesAs(text))
       this.#fault(`mail ${serial} (${kind.name}) came to ${recipient} as:\n${text.slice(0, 1500)}`);
+    else if (!hasProductionSettings(kind, text, isTls))
+      this.#fault(`mail ${serial} (${kind.name}) lacks TLS or DKIM:\n${text.slice(0, 3000)}`);
     else this.arrived.set(kind.name, (this.arrived.get(kind.name) ?? 0) + 1);
   }
 }

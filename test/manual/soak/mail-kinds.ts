@@ -4,6 +4,8 @@ import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { importFile, PARTNER, protectedBy, SENDER } from '../bench/bench-gateway.ts';
 import { gpgHome } from '../bench/gpg-home.ts';
 import { mailAuthority } from '../bench/mail-authority.ts';
+import { PDF_NAME, withPdf } from '../bench/ordinary-files.ts';
+import { HEALTH_DATA, HEALTH_RULE, wizardRules } from '../bench/production-settings.ts';
 import { createSmimeUsers, importSmimeUsers, smimePair } from '../bench/smime-users.ts';
 
 /** Included in every message, to check whether it is readable on arrival. */
@@ -36,7 +38,11 @@ const towards = (recipient: string, method: 'smime' | 'openpgp' | 'pdf'): RuleSe
     .slice(0, 1)
     .map((rule) => ({ ...rule, name: method, when: { recipient } }));
 
-export const RULES: RuleSet['rules'] = [
+const WIZARD = wizardRules();
+
+/** `health` comes first, so it reads every outgoing message. */
+const SOAK_RULES: RuleSet['rules'] = [
+  WIZARD.rules.find(({ name }) => name === HEALTH_RULE)!,
   ...towards(BOB, 'smime'),
   ...towards(PARTNER, 'openpgp'),
   ...towards('patient@*', 'pdf'),
@@ -44,6 +50,8 @@ export const RULES: RuleSet['rules'] = [
   ...(INCOMING ? [INCOMING] : []),
   { name: 'others', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] },
 ];
+
+export const RULES: RuleSet = { ...WIZARD, rules: SOAK_RULES };
 
 const plain = (kilobytes: number): string =>
   `Content-Type: text/plain\r\n\r\n${LINE.repeat(Math.ceil((kilobytes * 1000) / LINE.length))}`;
@@ -58,7 +66,33 @@ export async function mailKinds(gateway: Gateway): Promise<MailKind[]> {
   const into = { zone: 'outside', arrivesAs: isOpen } as const;
   // Never repeats an address and uses many domains, so that any cache of them has to evict entries.
   const anybody = (serial: number): string => `person-${serial}@domain-${serial % 1000}.example`;
+  // Only `health` encrypts mail to this recipient.
+  const health = { ...out, from: PDF_SENDER, to: () => 'relative@partner.example' };
+  const isEncryptedPdf = (text: string): boolean =>
+    closedAs('application/pdf')(text) && !text.includes(PDF_NAME);
   return [
+    {
+      ...health,
+      name: 'health data',
+      share: 3,
+      entity: `${plain(2)}${HEALTH_DATA}\r\n`,
+      arrivesAs: isEncryptedPdf,
+    },
+    {
+      ...health,
+      name: 'health data in a PDF',
+      share: 1,
+      entity: withPdf(HEALTH_DATA),
+      arrivesAs: isEncryptedPdf,
+    },
+    {
+      ...out,
+      name: 'passed on, with a PDF',
+      share: 3,
+      to: anybody,
+      entity: withPdf(),
+      arrivesAs: (text) => text.includes(PDF_NAME),
+    },
     { ...out, name: 'passed on', share: 60, to: anybody, entity: plain(2) },
     { ...out, name: 'passed on, 2 MB', share: 1, to: anybody, entity: plain(2000) },
     { ...smime, name: 'S/MIME out', share: 30 },

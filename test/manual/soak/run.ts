@@ -1,7 +1,7 @@
 /**
- * `npm run soak [-- --minutes N] [--rate MAILS_A_SECOND]` runs a day of mixed load against one gateway on loopback. It
- * fails if a message is lost, duplicated or wrongly protected, if any resource grows, or if the idle gateway writes.
- * Needs root, OpenSSL and GnuPG.
+ * `npm run soak [-- --minutes N] [--rate MAILS_A_SECOND]` runs a day of mixed load against one gateway on loopback, with
+ * STARTTLS, DKIM and the `health` rule. It fails if a message is lost, duplicated or wrongly protected, if any resource
+ * grows, or if the idle gateway writes. Needs root, OpenSSL and GnuPG.
  */
 import { parseArgs } from 'node:util';
 import { buildProgram } from '#test/support/build-program.ts';

@@ -6,6 +6,7 @@ import { waitForDiskIdle } from '#test/support/gateway/disk-changes.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { furnish, processesOf } from '../bench/bench-gateway.ts';
+import { signWithDkim } from '../bench/production-settings.ts';
 import { heapProbe, readGauges } from './gauges.ts';
 import { type Growth, growthIn, isTooMuch, type Sample } from './growth.ts';
 import { MailAccount } from './mail-account.ts';
@@ -36,7 +37,7 @@ export interface SoakResult {
 export async function soak(plan: SoakPlan): Promise<SoakResult> {
   const { forMs, fault } = plan;
   const account = new MailAccount(fault);
-  const routes = [{ domain: '*', host: '127.0.0.1', port: await account.listen(), tls: 'none' }];
+  const routes = [{ domain: '*', host: '127.0.0.1', port: await account.listen() }];
   process.env.NODE_OPTIONS = heapProbe(forMs / SAMPLES);
   const gateway = await runGateway({ send: { routes, retryAfterMs: [RETRY_MS] } });
   try {
@@ -64,6 +65,7 @@ async function underLoad(
 ): Promise<Sample[]> {
   const { forMs, perSecond, fault } = plan;
   await furnish(gateway, RULES);
+  await signWithDkim(gateway, 'example.org');
   const kinds = await mailKinds(gateway);
   const stopOperator = poll(TURN_MS, operator.turn, (error) => fault(`admin page: ${error.message}`));
   const end = new AbortController();

@@ -1,0 +1,114 @@
+/** The installations that the production benchmark compares: one gateway, a pair, and Postfix with OpenDKIM and a filter. */
+import { ScratchCluster } from '#test/support/cluster/run-cluster.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import type { Resolver } from '#test/support/gateway/validating-resolver.ts';
+import { benchGateway, furnish } from './bench-gateway.ts';
+import type { MailAuthority } from './mail-authority.ts';
+import { openDkimPeer } from './peer-opendkim.ts';
+import { postfixPeer, tlsSettings } from './peer-postfix.ts';
+import type { Population } from './population.ts';
+import { gatewayTime, treeTime } from './processor-time.ts';
+import { signWithDkim, wizardRules } from './production-settings.ts';
+
+const DOMAIN = 'example.org';
+/** The default. The test cluster's short lease could expire under full load. */
+const LEASE_MS = 15_000;
+
+/** What all sides share. */
+export interface Surroundings {
+  /** Ends each side. */
+  readonly cleanup: AsyncDisposableStack;
+  readonly sinkPort: number;
+  /** Has the certificate for Postfix's STARTTLS. */
+  readonly ca: MailAuthority;
+  readonly people: Population;
+  /** Publishes the DKIM keys, and keeps a gateway's queries on this machine. */
+  readonly resolver: Resolver;
+}
+
+export interface Side {
+  readonly name: string;
+  readonly ports: readonly number[];
+  /** None for Postfix. */
+  readonly gateways: readonly Gateway[];
+  /** The number of DKIM signatures on each message. */
+  readonly signatures: number;
+  /** Milliseconds of CPU time so far. */
+  time(): Promise<number>;
+}
+
+const settingsFor = ({ sinkPort, resolver }: Surroundings): Record<string, object> => ({
+  send: { routes: [{ domain: '*', host: '127.0.0.1', port: sinkPort }] },
+  fetch: { resolver: resolver.server },
+});
+
+/** Returns the zone lines of the gateway's DKIM keys. */
+async function provision(gateway: Gateway, { people }: Surroundings): Promise<string[]> {
+  await people.importInto(gateway);
+  const { records } = await signWithDkim(gateway, DOMAIN);
+  return records.map(({ zoneLine }) => zoneLine);
+}
+
+function gatewaySide(name: string, gateways: readonly Gateway[], signatures: number): Side {
+  return {
+    name,
+    ports: gateways.map(({ insidePort }) => insidePort),
+    gateways,
+    signatures,
+    time: async () => (await Promise.all(gateways.map(gatewayTime))).reduce((sum, ms) => sum + ms),
+  };
+}
+
+export async function singleGateway(around: Surroundings): Promise<Side> {
+  const gateway = around.cleanup.use(await benchGateway(around.sinkPort, wizardRules(), settingsFor(around)));
+  const records = await provision(gateway, around);
+  for (const record of records) around.resolver.add(record);
+  return gatewaySide('one gateway', [gateway], records.length);
+}
+
+/** Both gateways take mail, and reply 250 only once the other has a copy. */
+export async function gatewayPair(around: Surroundings): Promise<Side> {
+  const settings = {
+    ...settingsFor(around),
+    spool: { shadow: 'require' },
+    cluster: { leaseTtlMs: LEASE_MS },
+  };
+  const cluster = around.cleanup.adopt(await ScratchCluster.start({ settings }), (started) =>
+    started.remove(),
+  );
+  await furnish(cluster.first, wizardRules());
+  // The first keys would have the same selectors as those of the single gateway.
+  await cluster.first.admin.mutate('dkim.make', { domain: DOMAIN, reason: 'bench' });
+  const records = await provision(cluster.first, around);
+  for (const record of records) around.resolver.add(record);
+  await cluster.init();
+  await cluster.join('gateway');
+  for (const gateway of cluster.gateways) await cluster.whole(gateway);
+  return gatewaySide('a pair', cluster.gateways, records.length);
+}
+
+/** The filter keeps the message's header. Postfix calls the milter when the filter hands the message back. */
+export async function postfixWithFilter({
+  cleanup,
+  sinkPort,
+  ca,
+  people,
+  resolver,
+}: Surroundings): Promise<Side> {
+  const milter = cleanup.use(await openDkimPeer(DOMAIN));
+  resolver.add(milter.zoneLine);
+  const sender = `${people.folder}/$2`;
+  const filter =
+    "sed -n '/^$/q; /^Content-\\|^MIME-Version/!p' in.$$; " +
+    `openssl cms -sign -signer "${sender}.pem" -inkey "${sender}.key" -md sha256 | ` +
+    `openssl cms -encrypt -aes256 -recip "${people.folder}/$4.pem"`;
+  const settings = `${tlsSettings(ca)}non_smtpd_milters = inet:127.0.0.1:${milter.port}\n`;
+  const postfix = cleanup.use(await postfixPeer(sinkPort, { smime: filter }, settings));
+  return {
+    name: 'Postfix',
+    ports: [postfix.filterPorts.smime!],
+    gateways: [],
+    signatures: 1,
+    time: async () => treeTime(postfix.pid) + treeTime(milter.pid),
+  };
+}

@@ -1,0 +1,86 @@
+/** Sends the production benchmark's mail to one side, and checks what arrives. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { dkimVerdicts } from '#test/system/gateway/mail-verifier.ts';
+import { TlsClient } from './bare-smtp.ts';
+import { assertTransport } from './production-settings.ts';
+import type { Side, Surroundings } from './production-sides.ts';
+import { messageOf } from './sample-messages.ts';
+import { type AddressedMessage, sendMessages, type TimedSink } from './timed-load.ts';
+
+const OUTPUT_BYTES_MAX = 2 ** 27;
+
+export interface Turn {
+  readonly perSecond: number;
+  /** CPU time per message. */
+  readonly ms: number;
+}
+
+/** What a MIME entity says, whatever its header, line ends and outer boundaries. */
+const innerText = (entity: string): string =>
+  entity.slice(entity.indexOf('Content-Type: text/plain')).replace(/\s/g, '');
+
+export class Traffic {
+  readonly side: Side;
+  readonly tls = new TlsClient();
+  readonly #sink: TimedSink;
+  readonly #around: Surroundings;
+  #sent = 0;
+
+  constructor(side: Side, sink: TimedSink, around: Surroundings) {
+    this.side = side;
+    this.#sink = sink;
+    this.#around = around;
+  }
+
+  /** Each entity goes from the next sender to the next recipient, over a connection of its own. */
+  async send(entities: readonly Buffer[]): Promise<Turn> {
+    const messages = entities.map((entity) => this.#address(entity));
+    const beforeMs = await this.side.time();
+    this.#sink.forget();
+    const { perSecond, deliveryMs } = await sendMessages(this.#sink, messages, {
+      port: this.side.ports,
+      keepConnections: false,
+      tls: this.tls,
+      arrivesAs: /smime-type=(?:enveloped|authEnveloped)-data/,
+    });
+    const ms = ((await this.side.time()) - beforeMs) / messages.length;
+    deliveryMs(); // Throws unless each message has arrived.
+    assertTransport(this.#sink.arrivals, { tlsIn: true, tlsOut: true, dkim: true });
+    return { perSecond, ms };
+  }
+
+  /** Sends one message. Its DKIM signatures must satisfy dkimpy, and OpenSSL must decrypt it and find the sender's signature. */
+  async sendAndOpen(entity: Buffer): Promise<void> {
+    await this.send([entity]);
+    const { from, to } = this.#sink.arrivals[0]!;
+    const { people, resolver } = this.#around;
+    const arrived = this.#sink.latest(to[0]!)!;
+    const verdicts = dkimVerdicts(arrived.toString('latin1'), resolver.server);
+    assert.deepEqual(verdicts, new Array(this.side.signatures).fill(true), `${this.side.name}: DKIM`);
+    const at = (name: string): string => join(people.folder, name);
+    const cms = (input: Buffer, ...args: string[]): Buffer =>
+      execFileSync('openssl', ['cms', ...args], { input, stdio: 'pipe', maxBuffer: OUTPUT_BYTES_MAX });
+    const signed = cms(arrived, '-decrypt', '-recip', at(`${to[0]}.pem`), '-inkey', at(`${to[0]}.key`));
+    const opened = cms(
+      signed,
+      '-verify',
+      '-CAfile',
+      at('ca.pem'),
+      '-nointern',
+      '-certfile',
+      at(`${from}.pem`),
+    );
+    const isIntact = innerText(opened.toString('latin1')).includes(innerText(entity.toString('latin1')));
+    assert.ok(isIntact, `${this.side.name}: the content is damaged`);
+  }
+
+  #address(entity: Buffer): AddressedMessage {
+    const { senders, recipients } = this.#around.people;
+    const n = this.#sent++;
+    const from = senders[n % senders.length]!;
+    const to = [recipients[n % recipients.length]!];
+    return { from, to, content: [messageOf(from, to, ''), entity] };
+  }
+}

@@ -1,0 +1,143 @@
+/**
+ * P41: a gateway as it is really run, alone and as a pair, against Postfix with TLS, OpenDKIM and an `openssl cms` filter.
+ * docs/development/benchmarks.md describes the settings and the messages.
+ */
+import assert from 'node:assert/strict';
+import { createSecureContext } from 'node:tls';
+import { poll } from '#node/platform/runtime/poll.ts';
+import { startResolver } from '#test/support/gateway/validating-resolver.ts';
+import { latestMessage } from './bench-gateway.ts';
+import { alternate, type BenchRow, figureOf, inRounds, rateRow, rowOf } from './bench-row.ts';
+import { mailAuthority } from './mail-authority.ts';
+import { withPdf, withPhotos, withVideo, withWordFile } from './ordinary-files.ts';
+import { letterEntity } from './ordinary-mail.ts';
+import { population } from './population.ts';
+import { treeMb } from './process-memory.ts';
+import { HEALTH_DATA, HEALTH_RULE, ORDINARY_RULE } from './production-settings.ts';
+import { gatewayPair, postfixWithFilter, type Side, singleGateway } from './production-sides.ts';
+import { Traffic, type Turn } from './production-traffic.ts';
+import { KB, MB, mixSizes } from './sample-messages.ts';
+import { ROUNDS, scaled } from './scale.ts';
+import { repeated, timedSink } from './timed-load.ts';
+
+const SENDERS = scaled(500);
+const RECIPIENTS = scaled(5000);
+const MIX_MESSAGES = scaled(200);
+const LETTERS = scaled(500);
+const LETTERS_OF_FILTER = scaled(150); // The filter is slow, and its rate does not depend on the count.
+const WARM_UP_LETTERS = 2 * SENDERS;
+const MEMORY_POLL_MS = 250;
+const PEER = 'Postfix + OpenDKIM + `openssl cms`';
+
+interface Content {
+  readonly entity: Buffer;
+  /** The wizard's rule that takes it. */
+  readonly rule: string;
+}
+
+const content = (entity: string, rule: string): Content => ({ entity: Buffer.from(entity, 'latin1'), rule });
+
+/** By the sizes of the mix. */
+async function mixContents(): Promise<Map<number, Content>> {
+  return new Map([
+    [20 * KB, content(letterEntity(20 * KB), ORDINARY_RULE)],
+    [300 * KB, content(withPdf(), ORDINARY_RULE)],
+    [3 * MB, content(await withWordFile(3 * MB), ORDINARY_RULE)],
+    [20 * MB, content(withVideo(20 * MB), HEALTH_RULE)],
+  ]);
+}
+
+/** The readable kinds, with health data in their last line. */
+async function healthContents(): Promise<Content[]> {
+  const entities = [
+    letterEntity(20 * KB, HEALTH_DATA),
+    withPdf(HEALTH_DATA),
+    await withWordFile(3 * MB, HEALTH_DATA),
+  ];
+  return entities.map((entity) => content(entity, HEALTH_RULE));
+}
+
+/** Opens one message of each kind, and checks which rule a gateway applied to it. */
+async function checkSamples(traffic: Traffic, samples: readonly Content[]): Promise<void> {
+  const [gateway] = traffic.side.gateways;
+  for (const { entity, rule } of samples) {
+    await traffic.sendAndOpen(entity);
+    if (gateway)
+      assert.equal((await latestMessage(gateway)).outcomes[0]?.rule, rule, `${entity.length} bytes`);
+  }
+}
+
+async function peakMbDuring({ gateways }: Side, work: () => Promise<unknown>): Promise<number> {
+  let peak = 0;
+  const sample = async (): Promise<void> => {
+    peak = Math.max(peak, treeMb(gateways[0]!.process().pid!));
+  };
+  const failed = Promise.withResolvers<never>();
+  const stop = poll(MEMORY_POLL_MS, sample, failed.reject);
+  await Promise.race([work(), failed.promise]).finally(stop);
+  return peak;
+}
+
+export async function bench(): Promise<BenchRow[]> {
+  await using cleanup = new AsyncDisposableStack();
+  const ca = cleanup.use(mailAuthority());
+  const sink = cleanup.use(await timedSink(createSecureContext(ca.server())));
+  const zones = ['org', 'example'].map((zone) => ({ zone, signed: false, records: [] }));
+  const resolver = cleanup.adopt(await startResolver(zones), (started) => started.stop());
+  const people = cleanup.use(await population(SENDERS, RECIPIENTS));
+  const around = { cleanup, sinkPort: sink.port, ca, people, resolver };
+  const contents = await mixContents();
+  const samples = [...contents.values(), ...(await healthContents())];
+  const mix = mixSizes(MIX_MESSAGES).map((size) => contents.get(size)!.entity);
+  const letters = (count: number): Buffer[] => repeated(contents.get(20 * KB)!.entity, count);
+
+  async function warmedUp(side: Side, letterCount: number): Promise<Traffic> {
+    const traffic = new Traffic(side, sink, around);
+    await traffic.send(letters(letterCount));
+    await checkSamples(traffic, samples);
+    if (side.gateways.length > 0) await traffic.send(mix);
+    console.error(`${side.name} is ready. STARTTLS: ${traffic.tls.summary()}`);
+    return traffic;
+  }
+
+  const alone = await warmedUp(await singleGateway(around), WARM_UP_LETTERS);
+  // Before the pair starts, since its processes would share the program's pages.
+  const peakMb = await peakMbDuring(alone.side, () => alone.send(mix));
+  const pair = await warmedUp(await gatewayPair(around), 2 * WARM_UP_LETTERS);
+  const peer = await warmedUp(await postfixWithFilter(around), LETTERS_OF_FILTER);
+  const rounds = await alternate(ROUNDS, {
+    alone: () => alone.send(mix),
+    pair: () => pair.send(mix),
+    peer: () => peer.send(mix),
+    letters: () => alone.send(letters(LETTERS)),
+    peerLetters: () => peer.send(letters(LETTERS_OF_FILTER)),
+  });
+  const photos = withPhotos(1 + ROUNDS).map((entity) => Buffer.from(entity, 'latin1'));
+  const [, ...photoMs] = await inRounds(photos.length, async (n) => (await alone.send([photos[n]!])).ms);
+
+  type Name = keyof (typeof rounds)[number];
+  const compare = (product: Name, anchor: Name, figure: keyof Turn) =>
+    rounds.map((round) => ({ product: round[product][figure], anchor: round[anchor][figure] }));
+  return [
+    rateRow(
+      'P41',
+      `production, the mix: one gateway, against ${PEER}`,
+      compare('alone', 'peer', 'perSecond'),
+    ),
+    rateRow('P41', `production, the mix: a pair, against ${PEER}`, compare('pair', 'peer', 'perSecond')),
+    rateRow('P41', 'production, the mix: a pair, against one gateway', compare('pair', 'alone', 'perSecond')),
+    rateRow(
+      'P41',
+      `production, 20 KB: one gateway, against ${PEER}`,
+      compare('letters', 'peerLetters', 'perSecond'),
+    ),
+    rowOf(
+      'P41',
+      `production, the mix: CPU time per message, against ${PEER}`,
+      'ms',
+      compare('alone', 'peer', 'ms'),
+    ),
+    figureOf('P41', 'production, the mix: peak PSS of all processes', 'MB', [peakMb]),
+    figureOf('P41', 'production, a photo of 3 megapixels: CPU time per message', 'ms', photoMs),
+  ];
+}
