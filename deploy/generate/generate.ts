@@ -26,6 +26,7 @@ const GENERATORS: Readonly<Record<string, () => Promise<Output>>> = {
   'docs/reference/features.md': async () => (await import('./feature-list.ts')).generateFeatureList(),
   'docs/reference/performance.md': async () =>
     (await import('./performance-figures.ts')).insertFigures('docs/reference/performance.md'),
+  'README.md': async () => (await import('./performance-figures.ts')).insertFigures('README.md'),
   'docs/operations/sizing.md': async () =>
     (await import('./performance-figures.ts')).insertFigures('docs/operations/sizing.md'),
 };

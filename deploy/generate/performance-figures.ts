@@ -16,15 +16,51 @@ interface Result {
   readonly unit?: string;
 }
 
-const SMIME_ROW = 'S/MIME sign + encrypt, RSA-3072, against Postfix + `openssl cms`';
-const MIX_ROW = 'mix | S/MIME, outgoing';
 const PDF_ROW = 'PDF of 10 KB through the gateway, against `qpdf --encrypt`';
 
+const PEER = 'Postfix + OpenDKIM + `openssl cms`';
+const PEER_NAME = 'Postfix with OpenDKIM and `openssl cms`';
+const ALONE_ROW = `production, the mix: one gateway, against ${PEER}`;
+const PAIR_ROW = `production, the mix: a pair, against ${PEER}`;
+const LETTERS_ROW = `production, 20 KB: one gateway, against ${PEER}`;
+const LOADED_ROW = 'production, the mix: peak PSS of all processes';
+const PHOTO_ROW = 'production, a photo of 3 megapixels: CPU time per message';
+const IDLE_ROW = 'idle, PSS of all processes';
+const relayRow = (size: string): string => `relay with STARTTLS, ${size}, against Postfix`;
+
+/** The parts that need the production benchmark, and what they say until the scorecard has its results. */
+const PRODUCTION_PARTS = ['production', 'headline', 'rates'];
+const NOT_MEASURED = 'The figures with production settings have not been measured yet.';
+
 const TABLES: Readonly<Record<string, readonly Result[]>> = {
+  production: [
+    { title: 'S/MIME, mixed sizes', row: ALONE_ROW, benchmark: 'production', baseline: PEER_NAME },
+    { title: 'The same through a pair of gateways', row: PAIR_ROW, benchmark: 'production' },
+    { title: 'S/MIME, 20 KB', row: LETTERS_ROW, benchmark: 'production', baseline: PEER_NAME },
+    {
+      title: 'CPU time per message, mixed sizes',
+      row: `production, the mix: CPU time per message, against ${PEER}`,
+      benchmark: 'production',
+      baseline: PEER_NAME,
+    },
+    { title: 'CPU time for a message with a photo, with OCR', row: PHOTO_ROW, benchmark: 'production' },
+    { title: 'Peak memory, mixed sizes', row: LOADED_ROW, benchmark: 'production' },
+    {
+      title: 'Memory when idle, with built-in webmail',
+      row: 'idle with webmail, PSS of all processes',
+      benchmark: 'memory',
+    },
+    ...['20 KB', '1 MB'].map((size) => ({
+      title: `Relay unchanged with STARTTLS only, ${size}`,
+      row: relayRow(size),
+      benchmark: 'tls-relay',
+      baseline: 'Postfix',
+    })),
+  ],
   defaults: [
     {
       title: 'S/MIME, sign and encrypt (RSA-3072)',
-      row: SMIME_ROW,
+      row: 'S/MIME sign + encrypt, RSA-3072, against Postfix + `openssl cms`',
       benchmark: 'smime',
       baseline: 'Postfix with `openssl cms`',
     },
@@ -71,7 +107,7 @@ const TABLES: Readonly<Record<string, readonly Result[]>> = {
       benchmark: 'large',
       baseline: 'Postfix with `openssl cms`',
     },
-    { title: 'Sign and encrypt, mixed sizes', row: MIX_ROW, benchmark: 'large' },
+    { title: 'Sign and encrypt, mixed sizes', row: 'mix | S/MIME, outgoing', benchmark: 'large' },
   ],
   cluster: [
     {
@@ -88,8 +124,8 @@ const TABLES: Readonly<Record<string, readonly Result[]>> = {
   ],
   operation: [
     {
-      title: 'Memory of an idle gateway, just after starting',
-      row: 'idle, PSS of all 9 processes',
+      title: 'Memory of an idle gateway without webmail, just after starting',
+      row: IDLE_ROW,
       benchmark: 'memory',
     },
     {
@@ -119,7 +155,7 @@ const TABLES: Readonly<Record<string, readonly Result[]>> = {
 function figuresAfter(scorecard: string, row: string): string[] {
   const [, rest, ...others] = scorecard.replace(/ +/g, ' ').split(`| ${row} | `);
   if (rest === undefined || others.length > 0) throw new Error(`${SCORECARD} needs exactly one row "${row}"`);
-  return rest.split(' | ', 2).map((cell) => cell.replace(/\/s, .*/, ' messages/s'));
+  return rest.split(' | ', 3).map((cell) => cell.replace(/\/s, .*/, ' messages/s'));
 }
 
 function formatTable(scorecard: string, results: readonly Result[]): string {
@@ -138,14 +174,47 @@ function formatTable(scorecard: string, results: readonly Result[]): string {
   return [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 }
 
+/** The range in a cell such as `41.2 messages/s (38.0–44.9)`, rounded outwards to two digits, or else its figure. */
+function formatRange(cell: string): string {
+  const figures = /\((.+)–(.+)\)/.exec(cell)?.slice(1) ?? [cell, cell];
+  const [low, high] = [Math.floor, Math.ceil].map((round, i) => {
+    const value = Number.parseFloat(figures[i]!);
+    const step = 10 ** (Math.floor(Math.log10(value)) - 1);
+    return Number((round(Number((value / step).toFixed(6))) * step).toPrecision(2));
+  });
+  return low === high ? String(low) : `${low} to ${high}`;
+}
+
+function formatRate(scorecard: string, row: string, baseline?: string): string {
+  const [rate, , ratio] = figuresAfter(scorecard, row);
+  const comparison = baseline === undefined ? '' : `, ${formatRange(ratio!)} times the rate of ${baseline}`;
+  return `${formatRange(rate!)} messages a second${comparison}`;
+}
+
+function formatHeadline(scorecard: string): string {
+  const [idle, loaded] = [IDLE_ROW, LOADED_ROW].map((row) => figuresAfter(scorecard, row)[0]);
+  return [
+    '| Measure | Result |',
+    '|---|---|',
+    `| S/MIME, 20 KB to 20 MB | ${formatRate(scorecard, ALONE_ROW, PEER_NAME)} |`,
+    `| The same through a pair, on the same two cores | ${formatRate(scorecard, PAIR_ROW)} |`,
+    `| S/MIME, 20 KB | ${formatRate(scorecard, LETTERS_ROW, 'that Postfix setup')} |`,
+    `| Relay with STARTTLS only, 20 KB | ${formatRate(scorecard, relayRow('20 KB'), 'Postfix')} |`,
+    `| Relay with STARTTLS only, 1 MB | ${formatRate(scorecard, relayRow('1 MB'), 'Postfix')} |`,
+    `| Memory | ${idle} when idle, without webmail, and ${loaded} under full load |`,
+  ].join('\n');
+}
+
 function formatPart(scorecard: string, name: string): string {
+  if (PRODUCTION_PARTS.includes(name) && !scorecard.includes('| production, ')) return NOT_MEASURED;
+  if (name === 'headline') return formatHeadline(scorecard);
   const results = TABLES[name];
   if (results !== undefined) return formatTable(scorecard, results);
   if (name === 'rates')
     return [
-      `- S/MIME with the default RSA-3072 keys, 10 KB: ${figuresAfter(scorecard, SMIME_ROW)[0]}`,
-      `- S/MIME with RSA-2048 keys and a mix of attachments: ${figuresAfter(scorecard, MIX_ROW)[0]}`,
-      `- PDF mail, a short letter: ${figuresAfter(scorecard, PDF_ROW)[0]}`,
+      `- S/MIME, 20 KB: ${formatRate(scorecard, LETTERS_ROW)}`,
+      `- S/MIME, 0.5 MB on average: ${formatRate(scorecard, ALONE_ROW)}`,
+      `- A photo, with OCR: ${figuresAfter(scorecard, PHOTO_ROW)[0]} of CPU time`,
     ].join('\n');
   const run = /^(Measured on .*) at commit \w+(, on .*)$/m.exec(scorecard);
   if (name === 'run' && run !== null) return `${run[1]}${run[2]}`;

@@ -3,9 +3,9 @@ import { spawn } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { freePort } from '#test/support/free-port.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { POSTFIX_ENV } from './mail-load.ts';
@@ -17,16 +17,6 @@ const START_MS = 30_000;
 export interface OpenDkimPeer extends Peer {
   /** The public key's TXT record. */
   readonly zoneLine: string;
-}
-
-function isListening(port: number): Promise<boolean> {
-  const socket = connect(port, '127.0.0.1');
-  return once(socket, 'connect')
-    .then(
-      () => true,
-      () => false,
-    )
-    .finally(() => socket.destroy());
 }
 
 export async function openDkimPeer(domain: string): Promise<OpenDkimPeer> {
@@ -60,7 +50,7 @@ Socket inet:${port}@127.0.0.1
   };
   process.once('exit', stop);
   await until(
-    () => isListening(port),
+    () => isListening({ host: '127.0.0.1', port }),
     START_MS,
     () => 'OpenDKIM does not listen',
   );

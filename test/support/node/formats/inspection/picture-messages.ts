@@ -7,7 +7,7 @@ export const REPORT = 'The committee met on Tuesday and approved the budget for 
   20,
 );
 
-function zip(entries: Record<string, Buffer | string>): Promise<Buffer> {
+export function zip(entries: Record<string, Buffer | string>): Promise<Buffer> {
   const archive = new ZipFile();
   for (const [name, content] of Object.entries(entries)) archive.addBuffer(Buffer.from(content), name);
   archive.end();
