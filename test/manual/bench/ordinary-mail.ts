@@ -6,7 +6,7 @@ const HTML_HEAD = '<html><head><style>p.MsoNormal {margin:0cm; font-size:11.0pt}
 const PARAGRAPH =
   '<p class="MsoNormal"><span lang="EN-GB" style="font-family:Calibri,sans-serif;color:#1F497D">';
 /** Of a message in both forms. The rest is the HTML version, with its markup. */
-const PLAIN_SHARE = 0.315;
+const PLAIN_SHARE = 0.255;
 
 function quotedPrintable(text: string): string {
   const escaped = Buffer.from(text)

@@ -1,7 +1,7 @@
 /** The installations that the production benchmark compares: one gateway, a pair, and Postfix with OpenDKIM and a filter. */
 import { ScratchCluster } from '#test/support/cluster/run-cluster.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
-import type { Resolver } from '#test/support/gateway/validating-resolver.ts';
+import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
 import { benchGateway, furnish } from './bench-gateway.ts';
 import type { MailAuthority } from './mail-authority.ts';
 import { openDkimPeer } from './peer-opendkim.ts';
@@ -22,8 +22,6 @@ export interface Surroundings {
   /** Has the certificate for Postfix's STARTTLS. */
   readonly ca: MailAuthority;
   readonly people: Population;
-  /** Publishes the DKIM keys, and keeps a gateway's queries on this machine. */
-  readonly resolver: Resolver;
 }
 
 export interface Side {
@@ -31,45 +29,62 @@ export interface Side {
   readonly ports: readonly number[];
   /** None for Postfix. */
   readonly gateways: readonly Gateway[];
+  /** Publishes its DKIM keys, and keeps a gateway's queries on this machine. */
+  readonly resolver: Resolver;
   /** The number of DKIM signatures on each message. */
   readonly signatures: number;
   /** Milliseconds of CPU time so far. */
   time(): Promise<number>;
 }
 
-const settingsFor = ({ sinkPort, resolver }: Surroundings): Record<string, object> => ({
+async function localResolver({ cleanup }: Surroundings): Promise<Resolver> {
+  const zones = ['org', 'example'].map((zone) => ({ zone, signed: false, records: [] }));
+  return cleanup.adopt(await startResolver(zones), (started) => started.stop());
+}
+
+const settingsFor = ({ sinkPort }: Surroundings, resolver: Resolver): Record<string, object> => ({
   send: { routes: [{ domain: '*', host: '127.0.0.1', port: sinkPort }] },
   fetch: { resolver: resolver.server },
 });
 
-/** Returns the zone lines of the gateway's DKIM keys. */
-async function provision(gateway: Gateway, { people }: Surroundings): Promise<string[]> {
+/** Returns the number of DKIM keys. */
+async function provision(gateway: Gateway, { people }: Surroundings, resolver: Resolver): Promise<number> {
   await people.importInto(gateway);
   const { records } = await signWithDkim(gateway, DOMAIN);
-  return records.map(({ zoneLine }) => zoneLine);
+  for (const { zoneLine } of records) resolver.add(zoneLine);
+  return records.length;
 }
 
-function gatewaySide(name: string, gateways: readonly Gateway[], signatures: number): Side {
+function gatewaySide(
+  name: string,
+  gateways: readonly Gateway[],
+  resolver: Resolver,
+  signatures: number,
+): Side {
   return {
     name,
     ports: gateways.map(({ insidePort }) => insidePort),
     gateways,
+    resolver,
     signatures,
     time: async () => (await Promise.all(gateways.map(gatewayTime))).reduce((sum, ms) => sum + ms),
   };
 }
 
 export async function singleGateway(around: Surroundings): Promise<Side> {
-  const gateway = around.cleanup.use(await benchGateway(around.sinkPort, wizardRules(), settingsFor(around)));
-  const records = await provision(gateway, around);
-  for (const record of records) around.resolver.add(record);
-  return gatewaySide('one gateway', [gateway], records.length);
+  const resolver = await localResolver(around);
+  const gateway = around.cleanup.use(
+    await benchGateway(around.sinkPort, wizardRules(), settingsFor(around, resolver)),
+  );
+  const signatures = await provision(gateway, around, resolver);
+  return gatewaySide('one gateway', [gateway], resolver, signatures);
 }
 
 /** Both gateways take mail, and reply 250 only once the other has a copy. */
 export async function gatewayPair(around: Surroundings): Promise<Side> {
+  const resolver = await localResolver(around);
   const settings = {
-    ...settingsFor(around),
+    ...settingsFor(around, resolver),
     spool: { shadow: 'require' },
     cluster: { leaseTtlMs: LEASE_MS },
   };
@@ -77,24 +92,17 @@ export async function gatewayPair(around: Surroundings): Promise<Side> {
     started.remove(),
   );
   await furnish(cluster.first, wizardRules());
-  // The first keys would have the same selectors as those of the single gateway.
-  await cluster.first.admin.mutate('dkim.make', { domain: DOMAIN, reason: 'bench' });
-  const records = await provision(cluster.first, around);
-  for (const record of records) around.resolver.add(record);
+  const signatures = await provision(cluster.first, around, resolver);
   await cluster.init();
   await cluster.join('gateway');
   for (const gateway of cluster.gateways) await cluster.whole(gateway);
-  return gatewaySide('a pair', cluster.gateways, records.length);
+  return gatewaySide('a pair', cluster.gateways, resolver, signatures);
 }
 
 /** The filter keeps the message's header. Postfix calls the milter when the filter hands the message back. */
-export async function postfixWithFilter({
-  cleanup,
-  sinkPort,
-  ca,
-  people,
-  resolver,
-}: Surroundings): Promise<Side> {
+export async function postfixWithFilter(around: Surroundings): Promise<Side> {
+  const { cleanup, sinkPort, ca, people } = around;
+  const resolver = await localResolver(around);
   const milter = cleanup.use(await openDkimPeer(DOMAIN));
   resolver.add(milter.zoneLine);
   const sender = `${people.folder}/$2`;
@@ -108,6 +116,7 @@ export async function postfixWithFilter({
     name: 'Postfix',
     ports: [postfix.filterPorts.smime!],
     gateways: [],
+    resolver,
     signatures: 1,
     time: async () => treeTime(postfix.pid) + treeTime(milter.pid),
   };

@@ -17,9 +17,13 @@ export interface Turn {
   readonly ms: number;
 }
 
-/** What a MIME entity says, whatever its header, line ends and outer boundaries. */
-const innerText = (entity: string): string =>
-  entity.slice(entity.indexOf('Content-Type: text/plain')).replace(/\s/g, '');
+const withoutSpace = (text: string): string => text.replace(/\s/g, '');
+
+/** The body of the attachment or, in a letter, of the HTML version. */
+function lastBody(entity: string): string {
+  const lastPart = entity.slice(entity.lastIndexOf('Content-Type:'));
+  return lastPart.slice(lastPart.indexOf('\r\n\r\n'), lastPart.indexOf('\r\n--'));
+}
 
 export class Traffic {
   readonly side: Side;
@@ -55,9 +59,9 @@ export class Traffic {
   async sendAndOpen(entity: Buffer): Promise<void> {
     await this.send([entity]);
     const { from, to } = this.#sink.arrivals[0]!;
-    const { people, resolver } = this.#around;
+    const { people } = this.#around;
     const arrived = this.#sink.latest(to[0]!)!;
-    const verdicts = dkimVerdicts(arrived.toString('latin1'), resolver.server);
+    const verdicts = dkimVerdicts(arrived.toString('latin1'), this.side.resolver.server);
     assert.deepEqual(verdicts, new Array(this.side.signatures).fill(true), `${this.side.name}: DKIM`);
     const at = (name: string): string => join(people.folder, name);
     const cms = (input: Buffer, ...args: string[]): Buffer =>
@@ -72,8 +76,9 @@ export class Traffic {
       '-certfile',
       at(`${from}.pem`),
     );
-    const isIntact = innerText(opened.toString('latin1')).includes(innerText(entity.toString('latin1')));
-    assert.ok(isIntact, `${this.side.name}: the content is damaged`);
+    const sent = withoutSpace(lastBody(entity.toString('latin1')));
+    const isIntact = sent !== '' && withoutSpace(opened.toString('latin1')).includes(sent);
+    assert.ok(isIntact, `${this.side.name}: the content is damaged:\n${opened.subarray(0, 3000)}`);
   }
 
   #address(entity: Buffer): AddressedMessage {

@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import { createSecureContext } from 'node:tls';
 import { poll } from '#node/platform/runtime/poll.ts';
-import { startResolver } from '#test/support/gateway/validating-resolver.ts';
 import { latestMessage } from './bench-gateway.ts';
 import { alternate, type BenchRow, figureOf, inRounds, rateRow, rowOf } from './bench-row.ts';
 import { mailAuthority } from './mail-authority.ts';
@@ -47,23 +46,25 @@ async function mixContents(): Promise<Map<number, Content>> {
   ]);
 }
 
-/** The readable kinds, with health data in their last line. */
-async function healthContents(): Promise<Content[]> {
-  const entities = [
+/** Checks which rule a gateway applied to the latest message. */
+async function assertRule({ gateways: [gateway] }: Side, rule: string): Promise<void> {
+  if (gateway) assert.equal((await latestMessage(gateway)).outcomes[0]?.rule, rule);
+}
+
+/** Opens one message of each kind, and checks that `health` reads each readable kind to its last line. */
+async function checkSamples(traffic: Traffic, samples: Iterable<Content>): Promise<void> {
+  for (const { entity, rule } of samples) {
+    await traffic.sendAndOpen(entity);
+    await assertRule(traffic.side, rule);
+  }
+  const withHealthData = [
     letterEntity(20 * KB, HEALTH_DATA),
     withPdf(HEALTH_DATA),
     await withWordFile(3 * MB, HEALTH_DATA),
   ];
-  return entities.map((entity) => content(entity, HEALTH_RULE));
-}
-
-/** Opens one message of each kind, and checks which rule a gateway applied to it. */
-async function checkSamples(traffic: Traffic, samples: readonly Content[]): Promise<void> {
-  const [gateway] = traffic.side.gateways;
-  for (const { entity, rule } of samples) {
-    await traffic.sendAndOpen(entity);
-    if (gateway)
-      assert.equal((await latestMessage(gateway)).outcomes[0]?.rule, rule, `${entity.length} bytes`);
+  for (const entity of withHealthData) {
+    await traffic.send([Buffer.from(entity, 'latin1')]);
+    await assertRule(traffic.side, HEALTH_RULE);
   }
 }
 
@@ -82,29 +83,26 @@ export async function bench(): Promise<BenchRow[]> {
   await using cleanup = new AsyncDisposableStack();
   const ca = cleanup.use(mailAuthority());
   const sink = cleanup.use(await timedSink(createSecureContext(ca.server())));
-  const zones = ['org', 'example'].map((zone) => ({ zone, signed: false, records: [] }));
-  const resolver = cleanup.adopt(await startResolver(zones), (started) => started.stop());
   const people = cleanup.use(await population(SENDERS, RECIPIENTS));
-  const around = { cleanup, sinkPort: sink.port, ca, people, resolver };
+  const around = { cleanup, sinkPort: sink.port, ca, people };
   const contents = await mixContents();
-  const samples = [...contents.values(), ...(await healthContents())];
   const mix = mixSizes(MIX_MESSAGES).map((size) => contents.get(size)!.entity);
   const letters = (count: number): Buffer[] => repeated(contents.get(20 * KB)!.entity, count);
 
   async function warmedUp(side: Side, letterCount: number): Promise<Traffic> {
     const traffic = new Traffic(side, sink, around);
     await traffic.send(letters(letterCount));
-    await checkSamples(traffic, samples);
+    await checkSamples(traffic, contents.values());
     if (side.gateways.length > 0) await traffic.send(mix);
     console.error(`${side.name} is ready. STARTTLS: ${traffic.tls.summary()}`);
     return traffic;
   }
 
+  const peer = await warmedUp(await postfixWithFilter(around), LETTERS_OF_FILTER);
   const alone = await warmedUp(await singleGateway(around), WARM_UP_LETTERS);
   // Before the pair starts, since its processes would share the program's pages.
   const peakMb = await peakMbDuring(alone.side, () => alone.send(mix));
   const pair = await warmedUp(await gatewayPair(around), 2 * WARM_UP_LETTERS);
-  const peer = await warmedUp(await postfixWithFilter(around), LETTERS_OF_FILTER);
   const rounds = await alternate(ROUNDS, {
     alone: () => alone.send(mix),
     pair: () => pair.send(mix),
