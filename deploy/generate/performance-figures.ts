@@ -174,14 +174,16 @@ function formatTable(scorecard: string, results: readonly Result[]): string {
   return [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 }
 
-/** The range in a cell such as `41.2 messages/s (38.0–44.9)`, rounded outwards to two digits, or else its figure. */
+/** To two significant digits, so that nothing is overstated. */
+function roundDown(value: number): number {
+  const [mantissa, exponent] = value.toExponential(5).split('e');
+  return Number(`${mantissa!.slice(0, 3)}e${exponent}`);
+}
+
+/** The range in a cell such as `41.2 messages/s (38.0–44.9)`, or else its figure. */
 function formatRange(cell: string): string {
   const figures = /\((.+)–(.+)\)/.exec(cell)?.slice(1) ?? [cell, cell];
-  const [low, high] = [Math.floor, Math.ceil].map((round, i) => {
-    const value = Number.parseFloat(figures[i]!);
-    const step = 10 ** (Math.floor(Math.log10(value)) - 1);
-    return Number((round(Number((value / step).toFixed(6))) * step).toPrecision(2));
-  });
+  const [low, high] = figures.map((figure) => roundDown(Number.parseFloat(figure)));
   return low === high ? String(low) : `${low} to ${high}`;
 }
 

@@ -26,6 +26,8 @@ const LETTERS = scaled(500);
 const LETTERS_OF_FILTER = scaled(150); // The filter is slow, and its rate does not depend on the count.
 const WARM_UP_LETTERS = 2 * SENDERS;
 const MEMORY_POLL_MS = 250;
+/** dkimpy is too slow for the video. */
+const OPENED_BYTES_MAX = 10 * MB;
 const PEER = 'Postfix + OpenDKIM + `openssl cms`';
 
 interface Content {
@@ -51,10 +53,10 @@ async function assertRule({ gateways: [gateway] }: Side, rule: string): Promise<
   if (gateway) assert.equal((await latestMessage(gateway)).outcomes[0]?.rule, rule);
 }
 
-/** Opens one message of each kind, and checks that `health` reads each readable kind to its last line. */
+/** Opens a sample, and checks that `health` reads each readable kind to its last line. */
 async function checkSamples(traffic: Traffic, samples: Iterable<Content>): Promise<void> {
   for (const { entity, rule } of samples) {
-    await traffic.sendAndOpen(entity);
+    await (entity.length > OPENED_BYTES_MAX ? traffic.send([entity]) : traffic.sendAndOpen(entity));
     await assertRule(traffic.side, rule);
   }
   const withHealthData = [
@@ -110,6 +112,7 @@ export async function bench(): Promise<BenchRow[]> {
     letters: () => alone.send(letters(LETTERS)),
     peerLetters: () => peer.send(letters(LETTERS_OF_FILTER)),
   });
+  assert.deepEqual(await alone.side.gateways[0]!.admin.query('status.ocr'), [], 'OCR is off');
   const photos = withPhotos(1 + ROUNDS).map((entity) => Buffer.from(entity, 'latin1'));
   const [, ...photoMs] = await inRounds(photos.length, async (n) => (await alone.send([photos[n]!])).ms);
 
