@@ -36,6 +36,9 @@ export class SealedFileError extends Error {
 /** A reusable buffer for one chunk, so that a message does not leave its size in garbage. Never held across an await. */
 const chunkBuffer = Buffer.allocUnsafeSlow(CHUNK_BYTES + TAG_BYTES);
 
+/** The cached chunks of all open files. They are not garbage yet, and a collection would only move them to the old generation. */
+const cachedBuffers = new Set<ArrayBufferLike>();
+
 /** Frees the memory of a full chunk, which shares it with nothing else, without waiting for a garbage collection. */
 export function freeChunk({ buffer, length }: Uint8Array): void {
   if (length === CHUNK_BYTES && buffer.byteLength === length) (buffer as ArrayBuffer).transfer(0);
@@ -137,7 +140,7 @@ export class Sealer {
     for (; bytes.length - offset > CHUNK_BYTES; offset += CHUNK_BYTES) {
       out.push(...this.#chunk(bytes.subarray(offset, offset + CHUNK_BYTES), false));
     }
-    trackGarbage(this.#pendingBytes - (bytes.length - offset));
+    if (!cachedBuffers.has(bytes.buffer)) trackGarbage(this.#pendingBytes - (bytes.length - offset));
     this.#pending = [bytes.subarray(offset)];
     this.#pendingBytes = bytes.length - offset;
     return out;
@@ -279,7 +282,9 @@ class ChunkReader {
   release(freeChunks: boolean): void {
     for (const plain of this.#chunkCache.values()) {
       cacheBytesLeft += plain.length;
+      cachedBuffers.delete(plain.buffer);
       if (freeChunks) freeChunk(plain);
+      else if (plain.length === CHUNK_BYTES) trackGarbage(CHUNK_BYTES);
     }
     this.#chunkCache.clear();
   }
@@ -308,11 +313,11 @@ class ChunkReader {
     } catch {
       throw new SealedFileError(`chunk ${index} does not authenticate`);
     }
-    if (plain.length === CHUNK_BYTES) trackGarbage(CHUNK_BYTES);
     if (this.plainBytes <= CACHED_FILE_BYTES_MAX && plain.length <= cacheBytesLeft) {
       cacheBytesLeft -= plain.length;
       this.#chunkCache.set(index, plain);
-    }
+      cachedBuffers.add(plain.buffer);
+    } else if (plain.length === CHUNK_BYTES) trackGarbage(CHUNK_BYTES);
     this.#cachedIndex = index;
     this.#cached = plain;
     return plain;
