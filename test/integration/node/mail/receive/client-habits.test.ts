@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
+import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import { RawSmtpClient } from '#test/support/node/mail/receive/raw-smtp-client.ts';
 import { type RunningReceive, runningReceive } from '#test/support/node/mail/receive/running-receive.ts';
 import { type TlsCa, tlsCa } from '#test/support/node/mail/receive/tls-ca.ts';
@@ -52,6 +53,26 @@ describe('envelopes of real relays', () => {
       );
     }
   });
+});
+
+async function secured(options: ConnectionOptions = {}): Promise<RawSmtpClient> {
+  const smtp = await RawSmtpClient.greeted(gateway.inside);
+  await smtp.says('STARTTLS', 220);
+  await smtp.startTls(options);
+  await smtp.says('EHLO client.example', 250);
+  return smtp;
+}
+
+describe('a client that caches TLS sessions, as Postfix does', () => {
+  for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
+    it(`resumes its session with ${maxVersion}`, async () => {
+      const first = await secured({ maxVersion });
+      const second = await secured({ maxVersion, session: (first.socket as TLSSocket).getSession() });
+      assert.ok((second.socket as TLSSocket).isSessionReused());
+      first.close();
+      second.close();
+    });
+  }
 });
 
 describe('a client that closes its side after its last command', () => {
