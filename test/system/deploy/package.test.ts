@@ -13,6 +13,8 @@ import { packageName, readLockfile } from '../../../deploy/debian/lockfile.ts';
 import { buildTarball } from '../../../deploy/npm/build-tarball.ts';
 import { folder, install, npm, protectsMail } from './installed-package.ts';
 
+const ADD_IN_ICON = 'node/partners/add-in/assets/outlook/logo-32.png';
+
 const readJson = (...path: string[]) => JSON.parse(readFileSync(join(...path), 'utf8'));
 
 describe('the package', () => {
@@ -23,12 +25,12 @@ describe('the package', () => {
     tarball = buildTarball({ out: folder, version: '1', repository: 'https://git.example/owner/name' });
     install(tarball);
     const files = globSync('**/*.*', { cwd: installed, exclude: ['node_modules'] });
-    for (const wanted of ['dist/main.js', 'dist/licenses.md', 'admin-ui/dist/licenses.md'])
+    for (const wanted of ['dist/main.js', 'dist/licenses.md', 'admin-ui/dist/licenses.md', ADD_IN_ICON])
       assert.ok(files.includes(wanted), wanted);
     assert.deepEqual(
       files
         .filter((name) => /\.(ts|tsx|png|eml|map)$|^test|^data/.test(name))
-        .filter((name) => !name.startsWith('admin-ui/dist/manual/images/')),
+        .filter((name) => !/^admin-ui\/dist\/manual\/images\/|^node\/.*\/assets\/.*\.png$/.test(name)),
       [],
     );
     assert.match(npm(folder, 'exec', '--offline', '--', 'sealgate', '--version'), /^\d+\.\d+\.\d+/);
