@@ -27,6 +27,7 @@ const createParser = (): Parser =>
 
 /** Commander's "Did you mean …?" for a mistyped name; empty if nothing is similar. */
 export function suggestName(word: string, names: Iterable<string>): string {
+  if (word.startsWith('-')) return ''; // Commander would take the names for options, and cut off their first two letters.
   const parser = createParser();
   for (const name of names) parser.command(name);
   try {

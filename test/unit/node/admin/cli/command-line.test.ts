@@ -97,6 +97,9 @@ describe('parsing', () => {
     }
   });
 
+  it('suggests no topic for an option that comes first', async () =>
+    assert.doesNotMatch((await sealgate('--config', 'x')).err, /Did you mean/));
+
   it('accepts `list` in every topic that shows something', async () => {
     for (const [topic, name] of [
       ['users', 'users list'],
