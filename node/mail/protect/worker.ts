@@ -8,8 +8,6 @@
 
 import { workerData } from 'node:worker_threads';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
-import { makePdf } from '#node/formats/pdf/make-pdf.ts';
-import { createMailPrinter } from '#node/formats/pdf/print-mail.ts';
 import { createRenderClient } from '#node/formats/render/client.ts';
 import { importKeyUpdates } from '#node/mail/protect/pipeline/classify/find-keys.ts';
 import type { MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
@@ -17,6 +15,7 @@ import { createPipeline } from '#node/mail/protect/pipeline/pipeline.ts';
 import { createKeysClient } from '#node/pki/keys/client.ts';
 import type { Handlers } from '#node/platform/ipc/port.ts';
 import { releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
+import { lazy } from '#node/platform/runtime/lazy.ts';
 import { createRuleSetCache } from './pipeline/classify/rule-set-cache.ts';
 import type { PipelineSettings, RenderPdf } from './pipeline/contracts/ports.ts';
 import { decryptArchived } from './pipeline/later/archived-message.ts';
@@ -28,9 +27,14 @@ import { serveJobs } from './workers/worker-jobs.ts';
 useSmallPools();
 const settings = workerData as PipelineSettings;
 await loadExtensions(settings.extensions ?? []);
-const renderPdf: RenderPdf = settings.isRendererEnabled
-  ? createMailPrinter(createRenderClient(settings.layout))
-  : async (request) => makePdf(request);
+const renderPdf: RenderPdf = lazy(async (): Promise<RenderPdf> => {
+  if (settings.isRendererEnabled) {
+    const { createMailPrinter } = await import('#node/formats/pdf/print-mail.ts');
+    return createMailPrinter(createRenderClient(settings.layout));
+  }
+  const { makePdf } = await import('#node/formats/pdf/make-pdf.ts');
+  return async (request) => makePdf(request);
+});
 releaseMemoryWhenIdle([]);
 
 serveJobs<ProtectJob, unknown, MainPort>((callMain) => {

@@ -115,3 +115,8 @@ function crc24(start: number, octets: Uint8Array): number {
   for (; offset < octets.length; offset++) crc = (crc << 8) ^ table[(crc >>> 24) ^ octets[offset]!]!;
   return crc;
 }
+
+/** For export: one armoured block with all the keys. */
+export function armourKeys(publicKeys: readonly Uint8Array[]): Buffer {
+  return writeArmour('PUBLIC KEY BLOCK', Buffer.concat(publicKeys), true);
+}

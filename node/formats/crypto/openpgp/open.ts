@@ -34,6 +34,7 @@ import {
   type ParsedMessage,
   parseOpenPgpMessage,
 } from './encrypted-parts.ts';
+import { type EncryptedReport, failedReport } from './failed-report.ts';
 import { parseKeyCached } from './key-cache.ts';
 import {
   type MessagePackets,
@@ -74,8 +75,6 @@ export type DecryptionResult<Content = Uint8Array> =
       readonly layers: readonly LayerReport[];
     }
   | { readonly kind: 'not-opened'; readonly layers: readonly LayerReport[] };
-
-type EncryptedReport = Extract<LayerReport, { kind: 'encrypted' }>;
 
 type ScratchFactory = () => Scratch;
 
@@ -317,18 +316,6 @@ const notDecrypted = (report: LayerReport): DecryptionResult<never> => ({
   kind: 'not-opened',
   layers: [report],
 });
-
-export function failedReport(reason: string): EncryptedReport {
-  return {
-    kind: 'encrypted',
-    technology: 'openpgp',
-    algorithms: [],
-    weak: [],
-    authenticated: false,
-    outcome: 'failed',
-    reason,
-  };
-}
 
 function buildEncryptionReport(
   parts: EncryptedParts,

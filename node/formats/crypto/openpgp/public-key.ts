@@ -6,7 +6,7 @@
  */
 import type { Key } from 'openpgp';
 import { LENIENT_CONFIG, publicKeyName } from './algorithms.ts';
-import { isArmoured, readArmour, writeArmour } from './armour.ts';
+import { isArmoured, readArmour } from './armour.ts';
 import { computeFingerprint, fingerprintToKeyId } from './fingerprint.ts';
 import { KEY_BYTES_MAX, parseKeyCached, validationTime } from './key-cache.ts';
 import { OpenPgpError } from './openpgp-error.ts';
@@ -141,11 +141,6 @@ async function checkValidity(
   if (usages.length > 0) return { expiresAtMs, status: 'valid', usages };
   const expired = expiresAtMs !== null && expiresAtMs <= date.getTime();
   return { expiresAtMs, status: expired ? 'expired' : 'unusable', usages };
-}
-
-/** For export: one armoured block with all of them. */
-export function armourKeys(publicKeys: readonly Uint8Array[]): Buffer {
-  return writeArmour('PUBLIC KEY BLOCK', Buffer.concat(publicKeys), true);
 }
 
 /**

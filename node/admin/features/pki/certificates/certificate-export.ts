@@ -5,6 +5,7 @@ import { isOnlyInDirectory } from '#domain/pki/certificates/certificate.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { encodeCertificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
+import { armourKeys } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { createZip, type NamedFile } from '#node/formats/zip/zip-file.ts';
 import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
@@ -12,7 +13,6 @@ import type { KnownCertificate } from '#projections/certificates.ts';
 import { certificateKind } from './certificate-rows.ts';
 import type { ExportedFile, ExportFormat } from './certificates-types.ts';
 import { findCertificate, fingerprintFromId } from './known-certificates.ts';
-import { loadOpenPgpKeys } from './lazy-openpgp.ts';
 
 const FINGERPRINT_CHARS = 16; // Enough to tell files apart when there is no address.
 
@@ -67,8 +67,7 @@ export async function exportMany(
   const files: NamedFile[] = [];
   if (certificates.length > 0)
     files.push({ name: 'certificates.p7b', bytes: encodeCertificatesOnly(certificates) });
-  if (keys.size > 0)
-    files.push({ name: 'openpgp-keys.asc', bytes: (await loadOpenPgpKeys()).armourKeys([...keys.values()]) });
+  if (keys.size > 0) files.push({ name: 'openpgp-keys.asc', bytes: armourKeys([...keys.values()]) });
   return { fileName: 'keys.zip', mediaType: 'application/zip', bytes: await createZip(files) };
 }
 
@@ -91,8 +90,7 @@ export async function exportFile(
   const name = fingerprint.slice(-FINGERPRINT_CHARS);
   const mediaType = 'application/pgp-keys';
   if (format === 'openpgp-binary') return { fileName: `${name}.gpg`, mediaType, bytes };
-  if (format === 'openpgp-armored')
-    return { fileName: `${name}.asc`, mediaType, bytes: (await loadOpenPgpKeys()).armourKeys([bytes]) };
+  if (format === 'openpgp-armored') return { fileName: `${name}.asc`, mediaType, bytes: armourKeys([bytes]) };
   throw new AdminRefusal('not-exportable', 'certificates.formatNotForOpenPgp');
 }
 

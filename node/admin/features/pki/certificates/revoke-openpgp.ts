@@ -1,4 +1,5 @@
 /** Revokes an OpenPGP key. One of our own keys then carries the revocation wherever it is published or sent. */
+
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { memoised } from '#domain/kernel/memoised.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
@@ -11,9 +12,10 @@ import {
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, refusal, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { armourKeys } from '#node/formats/crypto/openpgp/armour.ts';
 import { errorCode, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ExportedFile, RevocationReason } from './certificates-types.ts';
-import { loadOpenPgpKeys, loadOpenPgpRenewal } from './lazy-openpgp.ts';
+import { loadOpenPgpRenewal } from './lazy-openpgp.ts';
 
 const KEY_ID_CHARS = 16;
 const REASONS: Readonly<Record<RevocationReason, KeyRevocationReason>> = {
@@ -91,7 +93,6 @@ export async function exportRevocation(
     },
   );
   await perform(deps, exportDecider, exportStream(keyId), { type: 'RecordRevocationExport', keyId }, actor);
-  const { armourKeys } = await loadOpenPgpKeys();
   return {
     fileName: `${fingerprint.slice(-KEY_ID_CHARS)}.revocation.asc`,
     mediaType: 'application/pgp-keys',

@@ -7,14 +7,15 @@
  */
 
 import type { FailedLookup, SignMethod } from '#domain/policy/facts.ts';
-import { filterUserIds } from '#node/formats/crypto/openpgp/filter-user-ids.ts';
-import { mergeKey, withRevocation } from '#node/formats/crypto/openpgp/merge-key.ts';
-import { toPartnerKeyDetails } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
 import {
   describeKey,
+  filterUserIds,
   importPublicKeys,
-  type OpenPgpKeyDescription,
-} from '#node/formats/crypto/openpgp/public-key.ts';
+  mergeKey,
+  withRevocation,
+} from '#node/formats/crypto/openpgp/lazy-keys.ts';
+import { toPartnerKeyDetails } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
+import type { OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-key.ts';
 import { findStandaloneRevocations } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { parseReadableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
@@ -121,7 +122,7 @@ async function readOpenPgp(
       // only.
       const accepted = storedKey
         ? await mergeKey(storedKey.publicKey, publicKey, atMs)
-        : filterUserIds(publicKey, address);
+        : await filterUserIds(publicKey, address);
       const key = accepted && (await describeKey(accepted, atMs));
       if (key && (storedKey || isUsable(key))) described.push(toDescribedKey(key));
     }

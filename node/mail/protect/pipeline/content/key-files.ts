@@ -11,7 +11,7 @@ import type { PlannedMail } from '#domain/mail/stages.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import { requiredKeyKinds } from '#domain/policy/planning/plan-keys.ts';
 import { encodeCertificatesOnly } from '#node/formats/crypto/cms/certificates-only.ts';
-import { armourKeys } from '#node/formats/crypto/openpgp/public-key.ts';
+import { armourKeys } from '#node/formats/crypto/openpgp/armour.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { KeyFiles } from '../contracts/rewritten-mail.ts';
 

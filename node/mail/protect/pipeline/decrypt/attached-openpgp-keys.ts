@@ -14,13 +14,9 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
 import { readAutocryptKey } from '#domain/mail/headers/autocrypt.ts';
 import type { LayerReport, SignatureProblem } from '#domain/mail/structure/verdict.ts';
-import { mergeKey } from '#node/formats/crypto/openpgp/merge-key.ts';
+import { describeKey, importPublicKeys, mergeKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
 import { toPartnerKeyDetails } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
-import {
-  describeKey,
-  importPublicKeys,
-  type OpenPgpKeyDescription,
-} from '#node/formats/crypto/openpgp/public-key.ts';
+import type { OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-key.ts';
 import type { VerificationKey } from '#node/formats/crypto/openpgp/verify.ts';
 import { withOverrides } from '#node/platform/ipc/port.ts';
 import type { MailContent } from '../content/content.ts';

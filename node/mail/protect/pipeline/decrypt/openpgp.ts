@@ -17,14 +17,15 @@ import type { LayerReport } from '#domain/mail/structure/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { isArmoured } from '#node/formats/crypto/openpgp/armour.ts';
 import { type Source, toChunks } from '#node/formats/crypto/openpgp/chunks.ts';
-import { decryptAndVerifyInline, type InlineSegment } from '#node/formats/crypto/openpgp/inline.ts';
+import { failedReport } from '#node/formats/crypto/openpgp/failed-report.ts';
+import type { InlineSegment } from '#node/formats/crypto/openpgp/inline.ts';
 import {
-  type DecryptionRequest,
-  type DecryptionResult,
+  decryptAndVerifyInline,
   decryptAndVerifyToScratch,
-  failedReport,
-} from '#node/formats/crypto/openpgp/open.ts';
-import { type FindSigners, verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
+  verifyDetached,
+} from '#node/formats/crypto/openpgp/lazy-messages.ts';
+import type { DecryptionRequest, DecryptionResult } from '#node/formats/crypto/openpgp/open.ts';
+import type { FindSigners } from '#node/formats/crypto/openpgp/verify.ts';
 import { ciphertextDigest } from '../content/ciphertexts.ts';
 import { type MailContent, parseContent, parseContentChunks } from '../content/content.ts';
 import { isEncryptedMessageFile } from '../content/protected-part.ts';

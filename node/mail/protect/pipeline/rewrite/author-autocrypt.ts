@@ -4,7 +4,7 @@ import { buildAutocryptField } from '#domain/mail/headers/autocrypt.ts';
 import type { PlannedMail } from '#domain/mail/stages.ts';
 import { detectProtection } from '#domain/mail/structure/protection-kind.ts';
 import type { Protection, RecipientPlan } from '#domain/policy/planning/plan.ts';
-import { getMinimalKey } from '#node/formats/crypto/openpgp/minimal-key.ts';
+import { getMinimalKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 
 /**

@@ -8,7 +8,7 @@ import { fieldsNamed } from '#domain/formats/mime/header.ts';
 import { getHeaderAddresses } from '#domain/mail/author-claim.ts';
 import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import { buildGossipField } from '#domain/mail/headers/autocrypt.ts';
-import { getMinimalKey } from '#node/formats/crypto/openpgp/minimal-key.ts';
+import { getMinimalKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { RecipientKeys } from '../contracts/requests.ts';
 

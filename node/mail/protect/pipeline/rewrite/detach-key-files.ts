@@ -11,7 +11,7 @@ import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { MessageVersion } from '#domain/mail/stages.ts';
 import { readKeyFile } from '#node/formats/crypto/key-file.ts';
-import { importPublicKeys } from '#node/formats/crypto/openpgp/public-key.ts';
+import { importPublicKeys } from '#node/formats/crypto/openpgp/lazy-keys.ts';
 import { bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { parseContent, withContent } from '../content/content.ts';
 import type { CallMain } from '../contracts/requests.ts';
