@@ -1,6 +1,6 @@
 /** Serves the built admin UI: only the files that existed at start, and the index page for every other path. */
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import fastifyStatic from '@fastify/static';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { securityHeaders, styleNonce } from '#node/platform/http/security-headers.ts';
@@ -17,6 +17,13 @@ function isPagePath(url: string): boolean {
   const path = url.split('?')[0] ?? '';
   if (/^\/(?:people|external-users|domains)\/[^/]+$/.test(path)) return true;
   return !path.startsWith('/trpc') && !/\.[a-z0-9]{1,8}$/i.test(path);
+}
+
+/** Paths relative to `root`. The index page is left out, because it needs a nonce. */
+function listFiles(root: string): Set<string> {
+  const entries = readdirSync(root, { recursive: true, withFileTypes: true });
+  const files = entries.filter((entry) => !entry.isDirectory() && entry.name !== INDEX_PAGE);
+  return new Set(files.map((entry) => relative(root, join(entry.parentPath, entry.name))));
 }
 
 /** `hasFrames`: the demo mailbox shows messages in frames. */
@@ -41,10 +48,9 @@ export async function serveAdminUi(
   if (html !== null) {
     await app.register(fastifyStatic, {
       root,
+      serve: false,
       index: false,
-      wildcard: false, // One route per file, so a request path is never turned into a file name.
       preCompressed: true,
-      allowedPath: (path) => !path.endsWith(`/${INDEX_PAGE}`),
       setHeaders: (reply, path) => {
         const isImmutable = path.includes('/assets/');
         reply.header(
@@ -54,6 +60,11 @@ export async function serveAdminUi(
       },
       cacheControl: false,
     });
+    // A request can only choose from this list. A route for each file would take several megabytes.
+    const files = listFiles(root);
+    app.get<{ Params: { '*': string } }>('/*', ({ params }, reply) =>
+      files.has(params['*']) ? reply.sendFile(`/${params['*']}`) : reply.callNotFound(),
+    );
   }
   app.get('/', (_request, reply) => sendIndexPage(reply));
   for (const path of ['/manual', '/manual/'])
