@@ -7,9 +7,9 @@ import { fastify } from 'fastify';
 import type { ChallengePort } from '#node/partners/key-server/lookup/port.ts';
 import { serveChallenges } from '#node/partners/key-server/serve-challenges.ts';
 import { type PublicationFinder, servePublications } from '#node/partners/key-server/serve-publications.ts';
+import { NO_ROUTE_SCHEMAS } from '#node/platform/http/no-route-schemas.ts';
 import { requireProxyProtocol } from '#node/platform/proxy-protocol/listener.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import { NO_ROUTE_SCHEMAS } from './no-route-schemas.ts';
 
 const REQUEST_TIMEOUT_MS = 10_000; // Requests have no body, so a legitimate client needs no longer.
 const CONNECTIONS_MAX = 200;

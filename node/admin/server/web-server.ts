@@ -41,6 +41,7 @@ import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { STRICT_TLS } from '#node/pki/tls/strict-tls.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import { createDrillResponder, type DrillResponder } from '#node/platform/http/drill-responder.ts';
+import { NO_ROUTE_SCHEMAS } from '#node/platform/http/no-route-schemas.ts';
 import { securityHeaders } from '#node/platform/http/security-headers.ts';
 import { listenOnUnixSocket } from '#node/platform/ipc/unix-listener.ts';
 import { requireProxyProtocol } from '#node/platform/proxy-protocol/listener.ts';
@@ -48,7 +49,6 @@ import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { ACCESS_RULES, adminRouter } from './admin-router.ts';
 import { serveAdminUi } from './admin-ui.ts';
 import { serveHealth } from './health.ts';
-import { NO_ROUTE_SCHEMAS } from './no-route-schemas.ts';
 
 const REQUEST_TIMEOUT_MS = 30_000; // Allows a 10 MB import over a slow link.
 const USER_CHARS_MAX = 80; // For two system user names; Linux allows 32 for each.

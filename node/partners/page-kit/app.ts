@@ -5,6 +5,7 @@ import fastify, { type FastifyInstance, type FastifyServerOptions } from 'fastif
 import { contrastColour } from '#domain/kernel/colour.ts';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import type { DrillResponder } from '#node/platform/http/drill-responder.ts';
+import { NO_ROUTE_SCHEMAS } from '#node/platform/http/no-route-schemas.ts';
 import { securityHeaders } from '#node/platform/http/security-headers.ts';
 import { requireProxyProtocol } from '#node/platform/proxy-protocol/listener.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -38,7 +39,7 @@ export function createPublicApp(site: PublicAppOptions): FastifyInstance {
   const { certificate, isTls, proxy, connections, limits } = site;
   const hasProxies = proxy.trustedProxies.length > 0;
   const trustProxy = hasProxies && [...proxy.trustedProxies];
-  const options = { ...limits, trustProxy, forceCloseConnections: true };
+  const options = { ...limits, trustProxy, forceCloseConnections: true, schemaController: NO_ROUTE_SCHEMAS };
   const https = certificate && { ...certificate, minVersion: 'TLSv1.2' as const };
   // The type of an HTTPS app differs only in its raw server.
   const app = (https ? fastify({ ...options, https }) : fastify(options)) as unknown as FastifyInstance;

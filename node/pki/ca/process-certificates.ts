@@ -14,7 +14,7 @@ import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-fact
 import { issueResponderCertificate } from '#node/formats/crypto/x509/issue-responder-certificate.ts';
 import { isHostName, issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { certificatePath, parsePemCertificates, publicKeyPath } from '#node/pki/tls/certificate-folder.ts';
-import { EXAMPLE_HOSTNAME } from '#node/platform/config/settings.ts';
+import { EXAMPLE_HOSTNAME } from '#node/platform/config/setting-defaults.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';

@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { bracketHost } from './bracket-host.ts';
 import { dataLayout } from './layout.ts';
-import { HEALTH_PORT, type Settings } from './settings.ts';
+import { HEALTH_PORT } from './setting-defaults.ts';
+import type { Settings } from './settings.ts';
 import { isWebmailOnly } from './webmail-only.ts';
 import { isWildcard } from './wildcard-address.ts';
 

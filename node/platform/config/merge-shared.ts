@@ -11,12 +11,10 @@ import {
 } from '#domain/admin/setup/shared-settings.ts';
 import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
 import { isPlainObject, withEntry } from './entry-paths.ts';
+import { passwordTarget } from './password-target.ts';
 import { readYaml } from './read-yaml.ts';
 import { type Settings, settingsSchema } from './settings.ts';
 import { SettingsError } from './settings-error.ts';
-
-type Route = Settings['send']['routes'][number];
-type Credentials = NonNullable<Settings['send']['credentials']>[number];
 
 /** Demo mode delivers nothing, so it must not receive the cluster's mail or hold its mailboxes. */
 export const isOffInDemoMode = (name: string): boolean =>
@@ -78,21 +76,6 @@ export function mergeShared(
     names.push(shared.name);
   }
   return { merged, names };
-}
-
-/** Where a route's password is sent, and how it is protected in transit. */
-export function passwordTarget(route: Route | Credentials): Omit<Credentials, 'passwordFile'> {
-  const { user = '', host, otherHosts = [], port, tls, domain, oauth } = route;
-  const usesMx = [host, ...otherHosts].some((item) => /^\s*mx:/i.test(item));
-  return {
-    host,
-    ...(otherHosts.length > 0 && { otherHosts }),
-    port,
-    tls,
-    user,
-    ...(usesMx && { domain: domain || undefined }),
-    ...(oauth && { oauth }),
-  };
 }
 
 /** Gives each route that has a user but no password the file that `send.credentials` lists for exactly its target. */

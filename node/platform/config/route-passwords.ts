@@ -7,7 +7,7 @@
 import { join } from 'node:path';
 import { parseNextHop } from './address-syntax.ts';
 import { dataLayout } from './layout.ts';
-import { passwordTarget } from './merge-shared.ts';
+import { passwordTarget } from './password-target.ts';
 import type { Settings } from './settings.ts';
 import { choosePasswordFile, mayExist, passwordFileName } from './stored-secrets.ts';
 

@@ -17,6 +17,7 @@ import { proxySettings } from './proxy-settings.ts';
 import { RETENTION_DAYS_MAX } from './retention.ts';
 import { scanSettings } from './scan-settings.ts';
 import { sendSettings } from './send-settings.ts';
+import { EXAMPLE_HOSTNAME, HEALTH_PORT } from './setting-defaults.ts';
 import { serviceSettings } from './service-settings.ts';
 import {
   filePath,
@@ -27,8 +28,6 @@ import {
   positive,
   programPath,
 } from './setting-schemas.ts';
-
-export const EXAMPLE_HOSTNAME = 'gateway.example.org';
 
 const RANGE_EXPECTED = 'an IP address or a range such as 192.0.2.0/24';
 /** CIDR ranges. A string with several is split into a list. */
@@ -91,8 +90,6 @@ const listener = listenerFields.refine(
     error: 'anyone could send mail in your name through the load balancer: list your mail servers in peers',
   },
 );
-
-export const HEALTH_PORT = 8081;
 
 export const settingsSchema = z.strictObject({
   /** This gateway's name in its cluster and in Received fields. */

@@ -5,12 +5,12 @@ import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { positive } from '#node/platform/config/setting-schemas.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
+import { lazy } from '#node/platform/runtime/lazy.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { parseAllowedRanges } from './address-guard.ts';
 import { connectTls } from './connect-tls.ts';
-import { getFromDirectory, modifyDirectory, searchDirectory } from './directory.ts';
 import { queryDns, querySystemTxt, TXT_RECORD_TYPE } from './dns-query.ts';
 import { createDnsRecordLookup } from './dns-records.ts';
 import { guardedExchange, guardedGet, guardedPost } from './guarded-request.ts';
@@ -27,6 +27,11 @@ const ENTRIES_MAX = 200_000; // All users of a large company.
 
 const CHANGES_MAX = 1000; // Entries changed per request.
 const SCANNER_CHECK_MS = 3000;
+
+const loadLdap = () => import('./directory.ts');
+const getFromDirectory = lazy(async () => (await loadLdap()).getFromDirectory);
+const searchDirectory = lazy(async () => (await loadLdap()).searchDirectory);
+const modifyDirectory = lazy(async () => (await loadLdap()).modifyDirectory);
 
 const limits = z.strictObject({
   timeoutMs: positive.max(TRANSFER_MS_MAX),

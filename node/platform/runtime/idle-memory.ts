@@ -8,8 +8,8 @@ import { flushCompileCache } from 'node:module';
 import { getHeapStatistics } from 'node:v8';
 import { shrinkHeap } from './collect-garbage.ts';
 
-/** Two checks, because start-up work may fill the first interval. No code is optimised yet. */
-export const STARTUP_CHECK_INTERVALS_MS = [2000, 2000];
+/** Several checks, because start-up work may fill the first intervals. Little code is optimised yet. */
+export const STARTUP_CHECK_INTERVALS_MS = [2000, 2000, 2000, 2000, 2000];
 const POLL_MS = 30_000; // A shorter lull does not count as idle.
 const PAUSE_MS = 300_000; // A trickle of messages looks idle. This keeps the cost below 0.1% of the time.
 const IDLE_CPU_SHARE_MAX = 0.02; // Share of one core. The timers of `web` use 0.007.

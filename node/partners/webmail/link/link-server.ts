@@ -35,6 +35,7 @@ import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import { hostCertificatesSchema } from '#node/pki/tls/host-certificates.ts';
 import type { TlsIdentity } from '#node/pki/tls/tls-identity.ts';
+import { NO_ROUTE_SCHEMAS } from '#node/platform/http/no-route-schemas.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { HostStore } from './host-store.ts';
 import type { Pairing, PairingResult } from './pairing.ts';
@@ -118,6 +119,7 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
     requestTimeout: 0, // Allows for a large message over a slow connection.
     keepAliveTimeout: 75_000, // Gateways close idle connections sooner, so a request never hits a closed one.
     forceCloseConnections: true,
+    schemaController: NO_ROUTE_SCHEMAS,
   }) as unknown as FastifyInstance;
   const connections = new OpenConnections({ total: 1000, perNetwork: Number.POSITIVE_INFINITY });
   connections.attachTo(app.server);

@@ -32,6 +32,7 @@ import {
   VERIFY_CODE,
 } from '#node/partners/webmail/protocol/sign-in-requests.ts';
 import { findOwnDomain, selectBranding } from '#node/partners/webmail/protocol/site-branding.ts';
+import { NO_ROUTE_SCHEMAS } from '#node/platform/http/no-route-schemas.ts';
 import type { Method, Request, Result } from '#node/platform/ipc/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
@@ -71,7 +72,7 @@ export async function serveSession(
   parent: SessionParent,
   log: Log,
 ): Promise<void> {
-  const app: FastifyInstance = fastify({ bodyLimit: FORM_BYTES_MAX });
+  const app: FastifyInstance = fastify({ bodyLimit: FORM_BYTES_MAX, schemaController: NO_ROUTE_SCHEMAS });
   const config = { ...initialConfig, address: '', peer: '', pdfProof: '' };
   let signIn: Omit<SignInForm, 'password' | 'code' | 'addressCode'> | null = null;
   let privateKey: Buffer | null = null;

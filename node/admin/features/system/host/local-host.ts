@@ -14,7 +14,7 @@ import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { parseHost } from '#node/platform/config/address-syntax.ts';
-import { passwordTarget } from '#node/platform/config/merge-shared.ts';
+import { passwordTarget } from '#node/platform/config/password-target.ts';
 import { storedPasswordFile } from '#node/platform/config/route-passwords.ts';
 import type { RouteOAuth } from '#node/platform/config/send-settings.ts';
 import { mayExist } from '#node/platform/config/stored-secrets.ts';

@@ -11,7 +11,7 @@ import {
 } from '#node/admin/server/api/read-table.ts';
 import type { Warn } from './import-warnings.ts';
 import { createLdifReader, isLdif } from './ldif-rows.ts';
-import { openWorkbook, type SheetTest } from './workbook-rows.ts';
+import type { SheetTest } from './workbook-rows.ts';
 
 const FILE_BYTES_MAX = 100 * 1024 * 1024; // 100,000 users with twenty groups each.
 const BLOCK_BYTES = 64 * 1024;
@@ -40,6 +40,7 @@ export async function openTable(
 ): Promise<TableSource> {
   const firstChunk = await firstItem(readChunks(bytes), new Uint8Array());
   if (hasSignature(firstChunk, ZIP_SIGNATURE)) {
+    const { openWorkbook } = await import('./workbook-rows.ts');
     const workbook = await openWorkbook(await buffer(readChunks(bytes)), sheet, isList, warn);
     return { ...workbook, format: 'xlsx', encoding: () => ({ encoding: 'utf-8', isAssumed: false }) };
   }

@@ -2,7 +2,7 @@
 import type { FastifyServerOptions } from 'fastify';
 
 function refuse(): never {
-  throw new Error('admin routes have no JSON schemas');
+  throw new Error('routes have no JSON schemas');
 }
 
 export const NO_ROUTE_SCHEMAS: NonNullable<FastifyServerOptions['schemaController']> = {

@@ -1,0 +1,5 @@
+/** Defaults that processes need without the schema of the settings, which takes a megabyte of memory. */
+
+export const EXAMPLE_HOSTNAME = 'gateway.example.org';
+
+export const HEALTH_PORT = 8081;
