@@ -8,7 +8,7 @@ const only = (name, from, allowed) => ({
 
 /** The layers of a top-level folder, lowest first. A layer imports only from itself and the layers below it. */
 const LAYERS = {
-  node: ['platform', 'formats', 'storage', 'pki', 'cluster', 'partners', 'mail', 'host', 'admin'],
+  node: ['platform', 'formats', 'storage', 'pki', 'cluster', 'partners', 'mail', 'host', 'admin', 'programs'],
   domain: ['kernel', 'formats', 'users', 'pki', 'policy', 'partners', 'mail', 'admin', 'cluster'],
 };
 const layerRules = Object.entries(LAYERS).flatMap(([root, layers]) => [

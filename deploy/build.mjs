@@ -3,34 +3,43 @@
  * faster than many.
  *
  * The bundle holds our own code and the packages that would slow down every start; all other packages stay external.
- * Code that only one process imports stays in chunks that only that process loads (docs/adr/0009). Requires Node 24 and
- * is run by `ensureProgramBuilt`.
+ * Each process and worker is bundled separately, so that it loads a few files with only the code that it can reach
+ * (docs/adr/0009). Requires Node 24 and is run by `ensureProgramBuilt`.
  */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, join, posix, relative } from 'node:path';
+import { join, posix, relative } from 'node:path';
 import { rolldown } from 'rolldown';
 import { ROOT } from './node24.mjs';
 
 const RELATIVE_URL = /new URL\((['`])(\.[^'`]*)\1, import\.meta\.url\)/g;
 
-/** Rewrites module-relative URLs so that they resolve from `dist/`, and bundles the programs that they point to. */
-const resolveFromDist = {
-  name: 'resolve-from-dist',
-  transform(code, id) {
-    const folder = posix.dirname(relative(ROOT, id));
-    return code.replace(RELATIVE_URL, (_, quote, path) => {
-      const target = posix.join(folder, path);
-      if (!target.endsWith('.ts')) return `new URL(${quote}../${target}${quote}, import.meta.url)`;
-      const fileName = `${basename(target, '.ts')}.js`;
-      // Workers get content-hashed names, so that a process that outlives an upgrade cannot start a thread with a
-      // different message format.
-      if (fileName.endsWith('worker.js')) {
-        const chunk = this.emitFile({ type: 'chunk', id: join(ROOT, target), name: basename(target, '.ts') });
-        return `new URL(import.meta.ROLLUP_FILE_URL_${chunk})`;
-      }
-      if (fileName !== 'main.js') this.emitFile({ type: 'chunk', id: join(ROOT, target), fileName });
-      return `new URL('./${fileName}', import.meta.url)`;
-    });
+const PROGRAM_IMPORT = /import\('\.\/(programs\/\w+\.ts)'\)/g;
+
+/** `String.replace` with an asynchronous replacer. */
+async function replaceAsync(text, pattern, replacer) {
+  const replacements = await Promise.all([...text.matchAll(pattern)].map(replacer));
+  return text.replace(pattern, () => replacements.shift());
+}
+
+/** Rewrites module-relative URLs so that they resolve from `dist/`, and bundles the programs that a module starts. */
+const linkPrograms = {
+  name: 'link-programs',
+  transform: {
+    filter: { id: /\.ts$/, code: /import\.meta\.url|\.\/programs\// },
+    async handler(code, id) {
+      const folder = posix.dirname(relative(ROOT, id));
+      const withUrls = await replaceAsync(code, RELATIVE_URL, async ([, quote, path]) => {
+        const target = posix.join(folder, path);
+        if (!target.endsWith('.ts')) return `new URL(${quote}../${target}${quote}, import.meta.url)`;
+        const fileName = target === 'node/main.ts' ? 'main.js' : await buildOnce(target);
+        return `new URL('./${fileName}', import.meta.url)`;
+      });
+      return replaceAsync(
+        withUrls,
+        PROGRAM_IMPORT,
+        async ([, path]) => `import('./${await buildOnce(posix.join(folder, path))}')`,
+      );
+    },
   },
 };
 
@@ -58,6 +67,50 @@ const asciiComments = {
     code.replace(/^\s*\/\*!.*\*\/$/gm, (line) => line.normalize('NFD').replace(/\p{Mark}/gu, '')),
 };
 
+const PART_CHARS = 200_000;
+
+/** The modules that importing `root` evaluates, in that order, except for those in `visited`. */
+function listStaticImports(root, graph, visited) {
+  if (visited.has(root)) return [];
+  visited.add(root);
+  const imported = graph.getModuleInfo(root)?.importedIds ?? [];
+  return [...imported.flatMap((id) => listStaticImports(id, graph, visited)), root];
+}
+
+/**
+ * Divides the code that a process starts with into parts, and returns each module's part. Parsing a file takes several
+ * times its size, which malloc then keeps, and Node may store a file of over 1 MB with two bytes per character.
+ *
+ * A part ends after one of our own modules. These have no cycles, so a part imports only from earlier ones.
+ */
+function divideIntoParts(program, graph) {
+  const visited = new Set();
+  const runner = listStaticImports(program, graph, visited).slice(0, -1);
+  const [start] = graph.getModuleInfo(program).dynamicallyImportedIds;
+  const parts = new Map(runner.map((id) => [id, 'runner']));
+  let part = 1;
+  let chars = 0;
+  for (const id of start ? listStaticImports(start, graph, visited) : []) {
+    parts.set(id, `part${part}`);
+    chars += graph.getModuleInfo(id)?.code?.length ?? 0;
+    if (chars < PART_CHARS || !id.endsWith('.ts')) continue;
+    part += 1;
+    chars = 0;
+  }
+  return parts;
+}
+
+function splitIntoParts(input) {
+  let parts;
+  function name(id, graph) {
+    parts ??= divideIntoParts(join(ROOT, input), graph);
+    return parts.get(id) ?? null;
+  }
+  return { groups: [{ name }], includeDependenciesRecursively: false };
+}
+
+const isProcess = (input) => input.startsWith('node/programs/');
+
 const { dependencies, optionalDependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
 const BUNDLED_PACKAGES = [
   // Used for input validation, settings, logging and caching. Unbundled, they load in full: 8 MB per process, 6 MB of
@@ -78,27 +131,75 @@ const BUNDLED_PACKAGES = [
   'diff',
   'csv-parse',
   'htmlparser2',
+  // Unbundled, they import `node:http`, and with it an HTTP client that `receive` never uses (see `lazyBuiltIns`).
+  'smtp-server',
+  'nodemailer',
+];
+/** Half of Fastify's code, which it requires only for JSON schemas (see `NO_ROUTE_SCHEMAS`) and for `inject`. */
+const UNUSED_PACKAGES = [
+  '@fastify/ajv-compiler',
+  '@fastify/fast-json-stringify-compiler',
+  'light-my-request',
 ];
 const externalPackages = Object.keys({ ...dependencies, ...optionalDependencies })
   .filter((name) => !BUNDLED_PACKAGES.includes(name))
+  .concat(UNUSED_PACKAGES)
   .map((name) => new RegExp(`^${name}(/|$)`));
-const bundle = await rolldown({
-  cwd: ROOT,
-  input: { main: 'node/built-main.ts' },
-  platform: 'node',
-  external: externalPackages,
-  plugins: [resolveFromDist, lazyBuiltIns, asciiComments],
-});
-rmSync(join(ROOT, 'dist'), { recursive: true, force: true });
-const { output } = await bundle.write({
-  dir: join(ROOT, 'dist'),
-  format: 'esm',
-  entryFileNames: '[name].js',
-  chunkFileNames: '[name]-[hash].js',
-  // V8 keeps the source of every file in memory, at two bytes per character if any character is outside Latin-1.
-  charset: 'ascii',
-  comments: { legal: true, annotation: false, jsdoc: false },
-});
+const DIST = join(ROOT, 'dist');
+const bundledModules = new Set();
+
+/** Bundles one entry point with only the code that it can reach. Returns the name of its file in `dist/`. */
+async function build(input, entryFileNames) {
+  const bundle = await rolldown({
+    cwd: ROOT,
+    input,
+    platform: 'node',
+    preserveEntrySignatures: 'allow-extension',
+    external: [...externalPackages, /^\.\/[\w-]+-program-[\w-]+\.js$/],
+    makeAbsoluteExternalsRelative: false,
+    checks: { pluginTimings: false, ineffectiveDynamicImport: false },
+    // Our modules are imported for their exports, never for an effect.
+    treeshake: {
+      moduleSideEffects: [
+        { test: /\/node\/main\.ts$/, sideEffects: true },
+        { test: /\.ts$/, sideEffects: false },
+      ],
+    },
+    plugins: [linkPrograms, lazyBuiltIns, asciiComments],
+  });
+  const { output } = await bundle.write({
+    dir: DIST,
+    format: 'esm',
+    entryFileNames,
+    codeSplitting: isProcess(input) ? splitIntoParts(input) : true,
+    chunkFileNames: '[name]-[hash].js',
+    // V8 keeps the source of every file in memory, at two bytes per character if any character is outside Latin-1.
+    charset: 'ascii',
+    comments: { legal: true, annotation: false, jsdoc: false },
+  });
+  await bundle.close();
+  for (const id of output.flatMap((file) => file.moduleIds ?? [])) bundledModules.add(id);
+  return output.find((file) => file.isEntry).fileName;
+}
+
+/**
+ * Workers get content-hashed names, so that a process that outlives an upgrade cannot start a thread with a different
+ * message format.
+ */
+function chooseFileName(input) {
+  if (isProcess(input)) return '[name]-program-[hash].js';
+  return input.endsWith('worker.ts') ? '[name]-[hash].js' : '[name].js';
+}
+
+const builds = new Map();
+
+function buildOnce(input) {
+  if (!builds.has(input)) builds.set(input, build(input, chooseFileName(input)));
+  return builds.get(input);
+}
+
+rmSync(DIST, { recursive: true, force: true });
+await build('node/built-main.ts', 'main.js');
 
 /** The name, version and licence of a package. A few packages have no licence file and only name the licence in their manifest. */
 function readLicence(folder) {
@@ -109,9 +210,9 @@ function readLicence(folder) {
   return [`## ${name} ${version} (${license})`, ...texts].join('\n\n');
 }
 
-const folders = output
-  .flatMap((file) => file.moduleIds ?? [])
-  .flatMap((id) => /^(?:node_modules\/(?:@[^/]+\/)?[^/]+\/)+/.exec(relative(ROOT, id)) ?? []);
+const folders = [...bundledModules].flatMap(
+  (id) => /^(?:node_modules\/(?:@[^/]+\/)?[^/]+\/)+/.exec(relative(ROOT, id)) ?? [],
+);
 // The bundle includes some of rolldown's runtime code.
 const bundled = [...new Set([...folders, 'node_modules/rolldown/'])].sort();
 const licences = bundled.map((folder) => readLicence(join(ROOT, folder)));

@@ -11,27 +11,27 @@
  */
 
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
-import type { LoadProcess } from '#node/host/supervisor/run-process.ts';
+import type { Program } from '#node/host/supervisor/run-process.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { isStartedAsService, isSupervised } from '#node/platform/runtime/started-by.ts';
 
 /** Each process loads only its own code, so `receive` cannot be tricked into using code that it never imports. */
-const PROCESSES: Record<ProcessName, LoadProcess> = {
-  ledger: () => import('#node/cluster/ledger-process/start.ts'),
-  hsm: () => import('#node/pki/hsm/process/start.ts'),
-  keys: () => import('#node/pki/keys/process/start.ts'),
-  peer: () => import('#node/cluster/peer/start.ts'),
-  receive: () => import('#node/mail/receive/start.ts'),
-  protect: () => import('#node/mail/protect/start.ts'),
-  send: () => import('#node/mail/send/start.ts'),
-  fetch: () => import('#node/platform/fetch/start.ts'),
-  validate: () => import('#node/pki/revocation/start.ts'),
-  render: () => import('#node/formats/render/start.ts'),
-  web: () => import('#node/admin/server/start.ts'),
-  mailbox: () => import('#node/mail/demo/start.ts'),
-  portal: () => import('#node/partners/portal/start.ts'),
-  publish: () => import('#node/partners/key-server/start.ts'),
-  webmail: () => import('#node/partners/webmail/start.ts'),
+const PROCESSES: Record<ProcessName, () => Promise<{ run: Program }>> = {
+  ledger: () => import('./programs/ledger.ts'),
+  hsm: () => import('./programs/hsm.ts'),
+  keys: () => import('./programs/keys.ts'),
+  peer: () => import('./programs/peer.ts'),
+  receive: () => import('./programs/receive.ts'),
+  protect: () => import('./programs/protect.ts'),
+  send: () => import('./programs/send.ts'),
+  fetch: () => import('./programs/fetch.ts'),
+  validate: () => import('./programs/validate.ts'),
+  render: () => import('./programs/render.ts'),
+  web: () => import('./programs/web.ts'),
+  mailbox: () => import('./programs/mailbox.ts'),
+  portal: () => import('./programs/portal.ts'),
+  publish: () => import('./programs/publish.ts'),
+  webmail: () => import('./programs/webmail.ts'),
 };
 
 const hasHelpFlag = (argv: readonly string[]): boolean => argv.includes('--help') || argv.includes('-h');
@@ -62,8 +62,8 @@ async function main(argv: readonly string[]): Promise<void> {
   const [command = '--help', ...args] = argv;
   const target = hasHelpFlag(argv) ? null : parseProcessArgs(argv);
   if (target) {
-    const { runProcess } = await loadRunner();
-    await runProcess(target.name, target.args, PROCESSES[target.name]);
+    const { run } = await PROCESSES[target.name]();
+    await run(target.args);
   } else if (command === 'rights' && args.length === 0) {
     const { prepareUnits } = await import('#node/host/systemd/prepare-units.ts');
     process.exitCode = await prepareUnits();
@@ -75,8 +75,8 @@ async function main(argv: readonly string[]): Promise<void> {
     const { serveAddress } = await import('#node/host/address/serve-address.ts');
     await serveAddress(args.slice(1));
   } else if (command === 'start' && !hasHelpFlag(argv)) {
-    const { runSupervisor } = await loadRunner();
-    await runSupervisor(args);
+    const { run } = await import('./programs/supervisor.ts');
+    await run(args);
   } else {
     const { runCommandLine } = await import('#node/admin/cli/command-line.ts');
     process.exitCode = await runCommandLine([command, ...args]);

@@ -19,7 +19,9 @@ import type { ProcessName } from './process-table.ts';
 import { connectToSupervisor, type SupervisorLink } from './supervisor-link.ts';
 import { connectToSyncService, SYNC_CLIENTS, serveSyncs } from './sync-service.ts';
 
-export type LoadProcess = () => Promise<{ start: StartProcess }>;
+export type Program = (args: string[]) => Promise<void>;
+
+type LoadProcess = () => Promise<{ start: StartProcess }>;
 
 function parseOptions(command: string, args: string[]): { readonly config?: string; readonly data?: string } {
   try {
@@ -69,9 +71,11 @@ function stopOnSignals(running: RunningProcess, context: ProcessContext): () => 
   return stop;
 }
 
-export async function runProcess(name: ProcessName, args: string[], load: LoadProcess): Promise<void> {
-  const link = await connectToSupervisor();
-  await startProcess(name, args, load, link).catch((error) => exitOnError(error, link));
+export function defineProgram(name: ProcessName, load: LoadProcess): Program {
+  return async (args) => {
+    const link = await connectToSupervisor();
+    await startProcess(name, args, load, link).catch((error) => exitOnError(error, link));
+  };
 }
 
 async function startProcess(

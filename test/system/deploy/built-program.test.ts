@@ -3,8 +3,20 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { TOPICS } from '#node/admin/cli/topics.ts';
+import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 
-const NAMES = ['ledger', 'keys', 'receive', 'protect', 'send', 'fetch', 'validate', 'web'];
+/** The processes that always run. A megabyte of code takes about five in an idle process, so load new features lazily. */
+const KILOBYTES_MAX: Readonly<Record<string, number>> = {
+  ledger: 560,
+  keys: 660,
+  receive: 1050,
+  protect: 2900,
+  send: 1100,
+  fetch: 480,
+  validate: 580,
+  web: 6100,
+};
+const NAMES = Object.keys(KILOBYTES_MAX);
 
 const read = (file: string): string => readFileSync(`dist/${file}`, 'utf8');
 
@@ -18,38 +30,81 @@ function lazyImport(file: string, before: string): string {
   return new RegExp(`${before}[^]*?import\\("(.*?)"`).exec(read(file))?.[1] ?? assert.fail(before);
 }
 
-const loadedBy = (name: string): string[] =>
-  importsOf(MAIN, lazyImport(MAIN, 'loadRunner ='), lazyImport(MAIN, `\\b${name}: \\(\\)`));
+function loadedBy(name: string): string[] {
+  const program = lazyImport(MAIN, `\\b${name}: \\(\\)`);
+  return importsOf(MAIN, program, lazyImport(program, '= defineProgram\\('));
+}
+
+const PROTECT_WORKER = `./${readdirSync('dist').find((file) => file.startsWith('worker-'))}`;
+
+const chunksOf = (loaded: string[]): string[] => loaded.filter((name) => name.startsWith('./'));
+const kilobytesOf = (loaded: string[]): number => chunksOf(loaded).map(read).join('').length / 1024;
+
+const IMPORT = /^import (?:.* from )?"(.*)";$|^const .* = \S*process\.getBuiltinModule\(['"](.*)['"]\);$/gm;
+const directImports = new Map<string, string[]>();
+
+function directImportsOf(file: string): string[] {
+  const names =
+    directImports.get(file) ??
+    [...read(file).matchAll(IMPORT)].map(([, other, builtIn]) => other ?? builtIn!);
+  directImports.set(file, names);
+  return names;
+}
 
 /** Returns files in `dist/` as `./name.js`, packages by name, and Node built-ins as `node:name`. */
 function importsOf(...files: string[]): string[] {
   const loaded = new Set(files);
-  const imports =
-    /^import (?:.* from )?"(.*)";$|^const .* = \S*process\.getBuiltinModule\(['"](.*)['"]\);$/gm;
   for (const file of loaded) {
-    if (!file.startsWith('./')) continue;
-    for (const [, other, builtIn] of read(file).matchAll(imports)) loaded.add(other ?? builtIn!);
+    if (file.startsWith('./')) for (const other of directImportsOf(file)) loaded.add(other);
   }
   return [...loaded];
 }
 
+/** The bundler writes each module's path above its code. */
+const hasModule = (name: string, path: string): boolean =>
+  chunksOf(loadedBy(name)).some((file) => read(file).includes(`// ${path}`));
+
 describe('a process of the built program', () => {
   it('starts without large libraries that it may never need', () => {
-    const large = ['openpgp', 'ldapts', 'node:http2'];
-    const of = (name: string): string[] => large.filter((library) => loadedBy(name).includes(library));
-    assert.deepEqual(['ledger', 'keys', 'protect', 'web', 'fetch'].map(of), [
+    const large = ['openpgp', 'ldapts', 'harfbuzzjs', 'ical.js', 'smtp-server', 'node:http2'];
+    const starts = [...NAMES.map(loadedBy), importsOf(PROTECT_WORKER)];
+    assert.deepEqual(
+      starts.flat().filter((name) => large.includes(name)),
       [],
-      [],
-      [],
-      ['node:http2'],
-      ['ldapts'],
-    ]);
+    );
   });
 
-  it('starts without the settings parser, unless it changes the settings', () => {
-    const reads = (name: string): boolean =>
-      loadedBy(name).some((file) => file.startsWith('./load-settings-'));
-    assert.deepEqual(NAMES.filter(reads), ['web']);
+  it('starts without the settings schema, unless it changes the settings', () => {
+    assert.deepEqual(
+      NAMES.filter((name) => hasModule(name, 'node/platform/config/settings.ts')),
+      ['web'],
+    );
+  });
+
+  it('starts without the JSON schema compilers of Fastify', () => {
+    assert.ok(hasModule('web', 'node_modules/fastify/fastify.js'));
+    assert.ok(!hasModule('web', 'node_modules/ajv/'));
+  });
+
+  it('starts with no more code than its budget', () => {
+    const sizes = NAMES.map((name) => ({ name, kilobytes: Math.round(kilobytesOf(loadedBy(name))) }));
+    assert.deepEqual(
+      sizes.filter(({ name, kilobytes }) => kilobytes > KILOBYTES_MAX[name]!),
+      [],
+    );
+  });
+
+  it('starts from files that are neither large nor many', () => {
+    for (const name of NAMES) {
+      const files = chunksOf(loadedBy(name));
+      assert.ok(files.length < 60, `${name} loads ${files.length} files`);
+      for (const file of files) assert.ok(kilobytesOf([file]) < 800, `${name} loads the large file ${file}`);
+    }
+  });
+
+  it('has no import cycle between its files, so they run in the order of the sources', () => {
+    const importsItself = (file: string): boolean => importsOf(...directImportsOf(file)).includes(file);
+    assert.deepEqual(chunksOf(PROCESS_NAMES.flatMap(loadedBy)).filter(importsItself), []);
   });
 
   it('starts only worker threads of its own version, whose files are named by content hash', () => {
@@ -76,8 +131,6 @@ describe('a process of the built program', () => {
 });
 
 describe('a command of the built program', () => {
-  const chunksOf = (loaded: string[]): string[] => loaded.filter((name) => name.startsWith('./'));
-  const kilobytesOf = (loaded: string[]): number => chunksOf(loaded).map(read).join('').length / 1024;
   const runner = lazyImport(COMMAND_LINE, '\\{ runCommand \\}');
   const topics = [...TOPICS.keys()].map((topic) => {
     const commands = lazyImport(COMMAND_LINE, `\\s"?${topic}"?: \\{\\s+summary:`);

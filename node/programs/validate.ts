@@ -1,0 +1,3 @@
+import { defineProgram } from '#node/host/supervisor/run-process.ts';
+
+export const run = defineProgram('validate', () => import('#node/pki/revocation/start.ts'));
