@@ -107,6 +107,15 @@ describe('a process of the built program', () => {
     assert.deepEqual(chunksOf(PROCESS_NAMES.flatMap(loadedBy)).filter(importsItself), []);
   });
 
+  it('imports no file that awaits at its top level, which might be waiting for that import', () => {
+    const files = readdirSync('dist').flatMap((file) => (file.endsWith('.js') ? `./${file}` : []));
+    const imported = new Set(chunksOf(files.flatMap(directImportsOf)));
+    assert.deepEqual(
+      [...imported].filter((file) => /^(?:const .* = )?await /m.test(read(file))),
+      [],
+    );
+  });
+
   it('starts only worker threads of its own version, whose files are named by content hash', () => {
     const workers = readdirSync('dist').filter((file) => file.includes('worker'));
     assert.ok(workers.some((file) => file.startsWith('worker-')));
