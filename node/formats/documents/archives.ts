@@ -49,6 +49,16 @@ export function readGzip(bytes: Buffer, context: ReaderContext): Promise<void> {
 
 const TAR_BLOCK_BYTES = 512;
 
+/** The sum of the header's bytes, with spaces in place of the checksum. Some old programs add signed bytes. */
+function hasValidChecksum(header: Buffer): boolean {
+  const stored = Number.parseInt(header.toString('latin1', 148, 156), 8);
+  const summed = Buffer.from(header).fill(' ', 148, 156);
+  return (
+    summed.reduce((sum, byte) => sum + byte, 0) === stored ||
+    Int8Array.from(summed).reduce((sum, byte) => sum + byte, 0) === stored
+  );
+}
+
 /** POSIX pax, "ustar Interchange Format". The entries that hold long names are text. */
 export async function readTar(bytes: Buffer, context: ReaderContext): Promise<void> {
   for (let at = 0; at < bytes.length; ) {
@@ -57,6 +67,7 @@ export async function readTar(bytes: Buffer, context: ReaderContext): Promise<vo
     if (header.every((octet) => octet === 0)) continue;
     const size = Number.parseInt(header.toString('latin1', 124, 136), 8); // The size field is octal.
     if (!(size >= 0 && at + size <= bytes.length)) throw new UnreadableError('damaged');
+    if (!hasValidChecksum(header)) context.reportUnreadable('damaged');
     const name = decodePlainText(header.subarray(0, Math.min(100, header.indexOf(0))));
     const content = bytes.subarray(at, at + size);
     context.write(`${name}\n`);

@@ -1,4 +1,4 @@
-/** Reads a bzip2 file, which may consist of several streams. Its checksums are not verified. */
+/** Reads a bzip2 file, which may consist of several streams. */
 import { type ReaderContext, UnreadableError } from './reader-context.ts';
 
 const STREAM_MAGIC = 0x42_5a_68;
@@ -7,6 +7,19 @@ const END_MAGIC = 0x17_72_45_38_50_90;
 const BLOCK_BYTES_MAX = 900_000;
 const SYMBOLS_PER_SELECTOR = 50;
 const CODE_BITS_MAX = 20;
+
+/** CRC-32 with the highest bit first, unlike that of zlib. */
+const CRC_TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
+  let crc = byte << 24;
+  for (let bit = 0; bit < 8; bit += 1) crc = (crc << 1) ^ (crc < 0 ? 0x04_c1_1d_b7 : 0);
+  return crc;
+});
+
+function computeChecksum(bytes: Buffer): number {
+  let crc = -1;
+  for (let at = 0; at < bytes.length; at += 1) crc = (crc << 8) ^ CRC_TABLE[(crc >>> 24) ^ bytes[at]!]!;
+  return ~crc >>> 0;
+}
 
 class BitReader {
   readonly #bytes: Buffer;
@@ -42,14 +55,18 @@ export async function readBzip2(bytes: Buffer, context: ReaderContext): Promise<
   while (!input.isAtEnd) {
     if (input.readBits(24) !== STREAM_MAGIC) throw new UnreadableError('damaged');
     input.readBits(8); // The block size.
+    let streamChecksum = 0;
     for (let magic = input.readBits(48); magic !== END_MAGIC; magic = input.readBits(48)) {
-      input.readBits(32); // The checksum.
+      const checksum = input.readBits(32);
       const isRandomised = input.readBit() === 1;
       if (magic !== BLOCK_MAGIC || isRandomised) throw new UnreadableError('damaged');
       const origin = input.readBits(24);
-      blocks.push(expandRuns(inverseBwt(readBlock(input), origin), context));
+      const block = expandRuns(inverseBwt(readBlock(input), origin), context);
+      if (computeChecksum(block) !== checksum) throw new UnreadableError('damaged');
+      blocks.push(block);
+      streamChecksum = (((streamChecksum << 1) | (streamChecksum >>> 31)) ^ checksum) >>> 0;
     }
-    input.readBits(32);
+    if (input.readBits(32) !== streamChecksum) throw new UnreadableError('damaged');
     input.align();
   }
   await context.readFile(Buffer.concat(blocks));

@@ -1,7 +1,8 @@
 /** Reads the text attributes of a DICOM file (PS3.5, PS3.10) and any document in it. Its pixels remain unread. */
 import { inflateRawSync } from 'node:zlib';
+import { decompressWithinLimit } from './archives.ts';
 import { decodePlainText } from './plain-text.ts';
-import { type ReaderContext, UnreadableError } from './reader-context.ts';
+import type { ReaderContext } from './reader-context.ts';
 
 interface DataElement {
   readonly tag: number;
@@ -55,16 +56,8 @@ function findDataSet(bytes: Buffer, context: ReaderContext): Buffer {
     if (tag === TRANSFER_SYNTAX) isDeflated = value.toString('latin1').startsWith(DEFLATED_SYNTAX);
     start = end;
   }
-  if (!isDeflated) return bytes.subarray(start);
-  try {
-    const inflated = inflateRawSync(bytes.subarray(start), {
-      maxOutputLength: Math.max(1, context.unpackedBytesLeft()),
-    });
-    context.reserveUnpackedBytes(inflated.length);
-    return inflated;
-  } catch (error) {
-    throw error instanceof RangeError ? new UnreadableError('too-large') : error;
-  }
+  const dataSet = bytes.subarray(start);
+  return isDeflated ? decompressWithinLimit(inflateRawSync, dataSet, context) : dataSet;
 }
 
 /** Steps into sequences and items, and ends at the pixels. Files often contradict their transfer syntax, so the bytes decide. */

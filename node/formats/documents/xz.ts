@@ -1,4 +1,6 @@
-/** Reads an xz file whose only filter is LZMA2, which is the default. Its checksums are not verified. */
+/** Reads an xz file whose only filter is LZMA2, which is the default. */
+import { hash } from 'node:crypto';
+import { crc32 } from 'node:zlib';
 import { ByteCursor } from '#domain/formats/tnef/byte-cursor.ts';
 import { decompressLzma2 } from './lzma.ts';
 import { type ReaderContext, UnreadableError } from './reader-context.ts';
@@ -7,6 +9,38 @@ const MAGIC = '\xfd7zXZ\0';
 /** The checksum of the index, and the stream footer. */
 const TRAILER_BYTES = 4 + 12;
 
+/** CRC-64 of ECMA-182, lowest bit first. Each entry is two 32-bit halves, the low one first. */
+const CRC64_TABLE = Int32Array.from({ length: 512 }, (_, index) => {
+  let crc = BigInt(index >> 1);
+  for (let bit = 0; bit < 8; bit += 1) crc = (crc >> 1n) ^ (crc & 1n ? 0xc96c5795d7870f42n : 0n);
+  return Number(BigInt.asIntN(32, index % 2 === 0 ? crc : crc >> 32n));
+});
+
+function crc64(bytes: Buffer): Buffer {
+  let low = -1;
+  let high = -1;
+  for (let at = 0; at < bytes.length; at += 1) {
+    const entry = 2 * ((low ^ bytes[at]!) & 0xff);
+    low = ((low >>> 8) | (high << 24)) ^ CRC64_TABLE[entry]!;
+    high = (high >>> 8) ^ CRC64_TABLE[entry + 1]!;
+  }
+  return toLittleEndian(~low, ~high);
+}
+
+function toLittleEndian(...words: number[]): Buffer {
+  const bytes = Buffer.alloc(4 * words.length);
+  for (const [index, word] of words.entries()) bytes.writeUInt32LE(word >>> 0, 4 * index);
+  return bytes;
+}
+
+/** The checksum of a block as it is stored, by the ID in the stream header. */
+const CHECKS: Readonly<Record<number, (block: Buffer) => Buffer>> = {
+  0: () => Buffer.alloc(0),
+  1: (block) => toLittleEndian(crc32(block)),
+  4: crc64,
+  10: (block) => hash('sha256', block, 'buffer'),
+};
+
 export async function readXz(bytes: Buffer, context: ReaderContext): Promise<void> {
   const input = new ByteCursor(bytes);
   const align = (): Buffer => input.take((input.remaining - bytes.length) & 3);
@@ -14,15 +48,18 @@ export async function readXz(bytes: Buffer, context: ReaderContext): Promise<voi
   while (input.remaining > 0) {
     const header = input.take(12);
     if (header.toString('latin1', 0, MAGIC.length) !== MAGIC) throw new UnreadableError('damaged');
-    const checkType = header.readUInt8(7) & 0x0f;
-    const checkBytes = checkType === 0 ? 0 : 2 << Math.ceil(checkType / 3);
+    if (crc32(header.subarray(6, 8)) !== header.readUInt32LE(8)) throw new UnreadableError('damaged');
+    const check = CHECKS[header.readUInt8(7)];
+    if (!check) throw new UnreadableError('unsupported');
     const earlierBlocks = blocks.length;
     for (let headerWords = input.u8(); headerWords !== 0; headerWords = input.u8()) {
       const otherFilters = input.take(headerWords * 4 + 3).readUInt8() & 3;
       if (otherFilters > 0) throw new UnreadableError('unsupported');
-      blocks.push(decompressLzma2(input, context));
+      const block = decompressLzma2(input, context);
       align();
-      input.take(checkBytes);
+      const checksum = check(block);
+      if (!input.take(checksum.length).equals(checksum)) throw new UnreadableError('damaged');
+      blocks.push(block);
     }
     // The index has a count, and two sizes per block. Each number ends with a byte below 128.
     for (let remainingNumbers = 1 + 2 * (blocks.length - earlierBlocks); remainingNumbers > 0; )

@@ -115,5 +115,9 @@ async function readEntries(zip: Buffer): Promise<ZipEntry[]> {
   } catch (error) {
     throw /^strong encryption/.test((error as Error).message) ? new UnreadableError('encrypted') : error;
   }
+  // Other programs list the whole directory, however few entries the end record counts.
+  const directoryEnd = Number(archive.readEntryCursor);
+  if (zip.toString('latin1', directoryEnd, directoryEnd + 4) === 'PK\x01\x02')
+    throw new UnreadableError('damaged');
   return entries;
 }

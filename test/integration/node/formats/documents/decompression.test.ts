@@ -1,14 +1,9 @@
-/** Our decoders read what xz, bzip2 and 7-Zip write, and keep to their limit when it is damaged. */
+/** Our decoders read what xz, bzip2 and 7-Zip write, and report it if it is truncated or damaged. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { crc32 } from 'node:zlib';
-import * as fc from 'fast-check';
 import { readDocument } from '#node/formats/documents/read-document.ts';
+import { pack } from './pack.ts';
 
 const noise = (outputLength: number): Buffer => createHash('shake128', { outputLength }).digest();
 const TEXT = Buffer.from(Array.from({ length: 9000 }, (_, i) => `${i ** 3}${'.'.repeat(i % 9)}\n`).join(''));
@@ -23,18 +18,6 @@ const COMMANDS = [
   '7z -m0=LZMA2:d=1m',
   '7z -m0=LZMA:d=1m:lc=8:lp=1:pb=0',
 ];
-
-function pack(command: string, input: Buffer): Buffer {
-  const [program = '', ...options] = command.split(' ');
-  if (program !== '7z') return execFileSync(program, options, { input });
-  const cwd = mkdtempSync(join(tmpdir(), 'decompression-'));
-  try {
-    execFileSync(program, ['a', '-sifile', ...options, 'packed.7z'], { input, cwd });
-    return readFileSync(join(cwd, 'packed.7z'));
-  } finally {
-    rmSync(cwd, { recursive: true });
-  }
-}
 
 async function unpack(packed: Buffer, unpackedBytes: number): Promise<{ content: Buffer; causes: string[] }> {
   const files: Uint8Array[] = [];
@@ -53,11 +36,6 @@ async function unpack(packed: Buffer, unpackedBytes: number): Promise<{ content:
     },
   );
   return { content: Buffer.concat(files), causes };
-}
-
-/** Otherwise no damaged 7z header would reach the parser. */
-function repairHeaderChecksum(packed: Buffer): void {
-  packed.writeUInt32LE(crc32(packed.subarray(32 + packed.readUInt32LE(12))), 28);
 }
 
 const SIGNATURE_BYTES = 10;
@@ -80,17 +58,15 @@ for (const command of COMMANDS)
         assert.notDeepEqual((await unpack(packed.subarray(0, length), 1000)).causes, [], `${length} bytes`);
     });
 
-    it('ends within the limit if it is damaged', async () => {
-      const packed = pack(command, sample);
-      const edit = fc.tuple(fc.integer({ min: SIGNATURE_BYTES, max: packed.length - 1 }), fc.nat(255));
-      const property = fc.asyncProperty(fc.array(edit, { minLength: 1, maxLength: 3 }), async (edits) => {
-        const damaged = Buffer.from(packed);
-        for (const [at, byte] of edits) damaged[at] = byte;
-        if (command.startsWith('7z')) repairHeaderChecksum(damaged);
-        const { content, causes } = await unpack(damaged, sample.length);
-        assert.ok(content.length <= sample.length);
-        assert.ok(content.length > 0 || causes.length > 0, 'nothing was read or reported');
+    if (!command.includes('--check=none'))
+      it('is never unpacked to other bytes if one bit is changed', async () => {
+        const packed = pack(command, sample);
+        for (let at = SIGNATURE_BYTES; at < packed.length; at += 1) {
+          const { content, causes } = await unpack(
+            Buffer.from(packed).fill(packed[at]! ^ 1, at, at + 1),
+            1000,
+          );
+          assert.ok(causes.length > 0 || content.equals(sample), `byte ${at}`);
+        }
       });
-      await fc.assert(property, { seed: 1, numRuns: 300 });
-    });
   });

@@ -1,9 +1,9 @@
 /** Office 97–2003 documents and Outlook messages, built record by record. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { crc32 } from 'node:zlib';
 import { compoundFile, type Tree } from '#test/support/node/formats/documents/compound-file.ts';
 import { read } from '#test/support/node/formats/documents/read.ts';
+import { zip } from '#test/support/node/formats/documents/zip.ts';
 
 const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 const wide = (text: string): Buffer => Buffer.from(text, 'utf16le');
@@ -16,25 +16,6 @@ async function readText(content: Tree | Buffer): Promise<string> {
   const { text, causes } = await read(Buffer.isBuffer(content) ? content : compoundFile(content));
   assert.deepEqual(causes, []);
   return text;
-}
-
-function zip(files: Record<string, Buffer>, comment = ''): Buffer {
-  let entries: Buffer = Buffer.alloc(0);
-  const directory: Buffer[] = [];
-  for (const [name, data] of Object.entries(files)) {
-    const fields = join(
-      uint16(20, 0, 0, 0, 0),
-      uint32(crc32(data), data.length, data.length),
-      uint16(name.length, 0),
-    );
-    directory.push(
-      join(latin1('PK\x01\x02\0\0'), fields, uint16(0, 0, 0), uint32(0, entries.length), latin1(name)),
-    );
-    entries = join(entries, latin1('PK\x03\x04'), fields, latin1(name), data);
-  }
-  const counts = uint16(0, 0, directory.length, directory.length);
-  const sizes = join(uint32(join(...directory).length, entries.length), uint16(comment.length));
-  return join(entries, ...directory, latin1('PK\x05\x06'), counts, sizes, latin1(comment));
 }
 
 const artRecord = (flags: number, type: number, ...data: Buffer[]): Buffer =>
@@ -220,6 +201,12 @@ describe('ZIP', () => {
   it('reads the value of an ActiveX control', async () => {
     for (const control of [latin1('\0\x02typed\0'), compoundFile({ contents: wide('typed') })])
       assert.match(await readText(presentation({ 'ppt/activeX/activeX1.bin': control })), /typed/);
+  });
+
+  it('reports a directory with more entries than it declares', async () => {
+    const archive = zip({ 'a.txt': latin1('a'), 'b.txt': latin1('b') });
+    uint16(1, 1).copy(archive, archive.length - 14);
+    assert.deepEqual((await read(archive)).causes, ['damaged']);
   });
 
   it('reads the comment, and reports a name in another script', async () => {
