@@ -151,6 +151,10 @@ function applyAttachmentAttribute(
   data: Buffer,
   codePage: number,
 ): boolean {
+  // A damaged attribute before this one would otherwise cost a file.
+  const isContent = attribute === ATTRIBUTE.attachData || attribute === ATTRIBUTE.attachProperties;
+  const earlier = attribute === ATTRIBUTE.attachData ? file?.content : file?.properties;
+  if (isContent && (file === undefined || earlier)) throw new TnefError('it is truncated or corrupt');
   if (file === undefined) return false;
   if (attribute === ATTRIBUTE.attachData) file.content = data;
   else if (attribute === ATTRIBUTE.attachTitle || attribute === ATTRIBUTE.attachTransportName)

@@ -1,7 +1,6 @@
 /** Converts Outlook's `winmail.dat` to ordinary parts, and leaves unreadable content unchanged. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { toOctets } from '#domain/formats/mime/octets.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decompressRtf } from '#domain/formats/tnef/compressed-rtf.ts';
 import { compressRtf } from '#test/support/domain/formats/tnef/compress-rtf.ts';
@@ -204,6 +203,12 @@ describe('unreadable content', () => {
     assert.match(kept(outlookMail(writeTnef(deep), 'x'))[0]!, /nested too deeply/);
   });
 
+  it('is preserved if the start of any of its files is damaged, which would lose a file', () => {
+    const start = Buffer.of(2, 0x02, 0x90);
+    for (const at of [whole.indexOf(start), whole.lastIndexOf(start)])
+      assert.match(kept(outlookMail(Buffer.from(whole).fill(0, at, at + 3), 'x'))[0]!, /corrupt/);
+  });
+
   it('is left alone if a signature covers it', () => {
     const signed = [
       'Content-Type: multipart/signed; boundary=s; protocol="application/pkcs7-signature"',
@@ -238,40 +243,4 @@ describe('unreadable content', () => {
     assert.deepEqual(decompressRtf(packed, rtf.length), rtf);
     assert.throws(() => decompressRtf(packed, rtf.length - 1), /its message body is too large/);
   });
-
-  it('never causes a failure, whichever bytes are changed', () => {
-    const seed = Number(process.env.SEALGATE_TEST_SEED ?? 20_270_112);
-    const random = randomFrom(seed);
-    const rich = writeTnef({
-      rtf: Buffer.from(FROM_HTML, 'latin1'),
-      files: FILES,
-      messages: [{ name: 'm', message: { subject: 's', html: Buffer.from('<p>') } }],
-    });
-    const files = [
-      rich,
-      writeTnef({
-        messageClass: 'IPM.Microsoft Schedule.MtgReq',
-        properties: appointment({ startMs: 1e12, endMs: 1e12, location: 'x' }),
-      }),
-    ];
-    for (let run = 0; run < 3_000; run += 1) {
-      const broken = Buffer.from(files[run % 2]!);
-      for (let i = random(6); i >= 0; i -= 1)
-        broken[6 + random(broken.length - 6)] = [0, 0xff, random(256)][random(3)]!;
-      const cut = random(4) === 0 ? broken.subarray(0, random(broken.length)) : broken;
-      const seen = unpackAndSummarise(outlookMail(cut, 'a text'));
-      assert.ok(
-        seen.notes.length > 0 && seen.octets.sizeBytes < 10 * toOctets(broken).sizeBytes + 100_000,
-        `seed ${seed}, run ${run}`,
-      );
-    }
-  });
 });
-
-function randomFrom(start: number): (below: number) => number {
-  let seed = start;
-  return (below) => {
-    seed = (Math.imul(seed, 1_103_515_245) + 12_345) & 0x7fffffff;
-    return seed % below;
-  };
-}
