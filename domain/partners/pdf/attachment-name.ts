@@ -25,7 +25,7 @@ export function sanitizeAttachmentName(name: string, fallback: string): string {
     .replace(HIDDEN, '')
     .replace(PATHS, '_')
     .replace(/\s+/g, ' ')
-    .replace(/^[. ]+|[. ]+$/g, '');
+    .replace(/^[. ]+|(?<![. ])[. ]+$/g, '');
   if (/^_*$/.test(clean)) return fallback;
   return truncate(DEVICES.test(clean) ? `_${clean}` : clean);
 }

@@ -184,7 +184,7 @@ function imageStyle(attributes: Readonly<Record<string, string>>): string {
   if (width === null || height === null) return style;
   const ratio = (width / height).toFixed(4);
   // `--page` is the page height, which is set at layout time (node/formats/render/print-page.ts).
-  return `${style.replace(/;?\s*$/, '')};height:auto;aspect-ratio:${ratio};max-width:min(100%,calc(var(--page)*${ratio}))`.replace(
+  return `${style.trimEnd().replace(/;$/, '')};height:auto;aspect-ratio:${ratio};max-width:min(100%,calc(var(--page)*${ratio}))`.replace(
     /^;/,
     '',
   );

@@ -22,7 +22,7 @@ export function parseStsPolicy(text: string): StsPolicy | null {
   const fields = new Map<string, string>();
   const mx: string[] = [];
   for (const line of text.split(/\r?\n/)) {
-    const [, key = '', value = ''] = /^\s*([A-Za-z0-9][\w.-]*)\s*:\s*(.*?)\s*$/.exec(line) ?? [];
+    const [, key = '', value = ''] = /^([A-Za-z0-9][\w.-]*)\s*:\s*(.*)$/s.exec(line.trim()) ?? [];
     if (key === 'mx') mx.push(value.toLowerCase());
     else if (key !== '' && !fields.has(key)) fields.set(key, value); // The first occurrence of a field wins.
   }
