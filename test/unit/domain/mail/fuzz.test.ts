@@ -24,7 +24,7 @@ import { composeSubject } from '#domain/mail/status/compose-subject.ts';
 import { stripForgedFields } from '#domain/mail/status/forged-status.ts';
 import { cpuMs } from '#test/support/cpu-clock.ts';
 import { fixture, fixtureNames, inChunks, joinBytes } from '#test/support/domain/formats/mime/fixture.ts';
-import { fuzzCases, fuzzSeed } from '#test/support/fault/mutation.ts';
+import { fuzz, fuzzCases, fuzzSeed, stretch, toTokens } from '#test/support/fault/mutation.ts';
 
 const CASES = 250;
 const seed = fuzzSeed(2026);
@@ -116,7 +116,7 @@ describe('parsers of untrusted mail', () => {
     const random = randomOf(seed);
     const corpus = fixtureNames.map(fixture);
     const mails = [...corpus];
-    for (const n of fuzzCases(CASES)) {
+    for (const n of fuzzCases(CASES, 1 / 2)) {
       const bytes = mutate(mails, random);
       const started = cpuMs();
       try {
@@ -129,4 +129,15 @@ describe('parsers of untrusted mail', () => {
       if (n % 10 === 0 && bytes.length < 20_000 && mails.length < corpus.length * 3) mails.push(bytes);
     }
   });
+
+  it(`keep to their time if a piece is repeated many times (seed ${seed})`, () =>
+    fuzz({
+      cases: 5,
+      share: 1 / 2,
+      seed,
+      corpus: fixtureNames.map(fixture),
+      tokens: toTokens(...TOKENS),
+      mutators: [stretch],
+      feed: (input) => exercise(input, toOctets(input)),
+    }));
 });

@@ -1,4 +1,4 @@
-/** Writes a small compound file ([MS-CFB]), since no free program writes Outlook messages. All streams are under 4 KB. */
+/** Writes a small compound file ([MS-CFB]), since no free program writes Outlook messages. It holds about 60 KB. */
 export interface Tree {
   readonly [name: string]: Buffer | Tree;
 }
@@ -22,6 +22,7 @@ export function compoundFile(tree: Tree): Buffer {
   const sectors: Buffer[] = [];
   const miniTable: number[] = [];
   const table: number[] = [];
+  const store = (data: Buffer): number => allocate(data, 512, sectors, table);
   function add(name: string, content: Buffer | Tree, sibling: number): number {
     const entry = Buffer.alloc(128).fill(0xff, 68, 80);
     const index = entries.push(entry) - 1;
@@ -29,7 +30,8 @@ export function compoundFile(tree: Tree): Buffer {
     entry.writeUInt32LE(sibling, 72);
     entry[66] = Buffer.isBuffer(content) ? 2 : index === 0 ? 5 : 1;
     if (Buffer.isBuffer(content)) {
-      entry.writeUInt32LE(allocate(content, 64, miniSectors, miniTable), 116);
+      const isSmall = content.length < 4_096;
+      entry.writeUInt32LE(isSmall ? allocate(content, 64, miniSectors, miniTable) : store(content), 116);
       entry.writeUInt32LE(content.length, 120);
     } else
       entry.writeUInt32LE(
@@ -40,7 +42,6 @@ export function compoundFile(tree: Tree): Buffer {
   }
   add('Root Entry', tree, NONE);
   const bytesOf = (numbers: number[]): Buffer => Buffer.from(Uint32Array.from(numbers).buffer);
-  const store = (data: Buffer): number => allocate(data, 512, sectors, table);
   entries[0]!.writeUInt32LE(store(Buffer.concat(miniSectors)), 116);
   const header = Buffer.alloc(512).fill(0xff, 68);
   header.write('d0cf11e0a1b11ae1', 'hex');

@@ -1,10 +1,11 @@
 /** Health records count by their format, their personal numbers by their place, and diagnosis codes by their context. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { deflateRawSync, gzipSync } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
 import { conditionSchemaVersion } from '#domain/policy/conditions/condition.ts';
 import { type ContentCounts, type Detector, NUMBER_DETECTORS } from '#domain/policy/content/content-query.ts';
 import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
+import { DICOM_FILES } from '#test/support/node/formats/documents/dicom.ts';
 import { read } from '#test/support/node/formats/documents/read.ts';
 
 async function count(detectors: readonly Detector[], text: string): Promise<ContentCounts> {
@@ -137,40 +138,7 @@ describe('a personal number in a record', () => {
 });
 
 describe('DICOM', () => {
-  function element(tag: string, vr: string, content: Buffer | string): Buffer {
-    const value = Buffer.from(content);
-    const length = Buffer.alloc(4);
-    length.writeUInt32LE(value.length);
-    const isLong = vr === 'OB' || vr === 'SQ';
-    const header =
-      vr === '' || isLong
-        ? [Buffer.from(isLong ? `${vr}\0\0` : ''), length]
-        : [Buffer.from(vr), length.subarray(0, 2)];
-    return Buffer.concat([Buffer.from(tag, 'hex').swap16(), ...header, value]);
-  }
-  function dataSet(isExplicit: boolean): Buffer {
-    const attribute = (tag: string, vr: string, value: Buffer | string): Buffer =>
-      element(tag, isExplicit ? vr : '', value);
-    const otherId = Buffer.concat([
-      attribute('00100020', 'LO', '111222333 '),
-      attribute('00100021', 'LO', '2.16.840.1.113883.2.4.6.3 '),
-    ]);
-    return Buffer.concat([
-      attribute('00080016', 'UI', '1.2.840.10008.5.1.4.1.1.7\0'),
-      attribute('00100010', 'PN', 'Test^Anna '),
-      attribute('00101002', 'SQ', element('fffee000', '', otherId)),
-      attribute('00420011', 'OB', gzipSync('NHS number 943 476 5919')),
-    ]);
-  }
-  const header = (preamble: string, syntax: string): Buffer =>
-    Buffer.concat([Buffer.from(`${preamble.padEnd(128, '\0')}DICM`), element('00020010', 'UI', syntax)]);
-  const FILES = {
-    'with a preamble': Buffer.concat([header('', '1.2.840.10008.1.2.1\0'), dataSet(true)]),
-    'that is also a TIFF file': Buffer.concat([header('II*', '1.2.840.10008.1.2\0'), dataSet(false)]),
-    'that is deflated': Buffer.concat([header('', '1.2.840.10008.1.2.1.99'), deflateRawSync(dataSet(true))]),
-    'without a preamble': dataSet(false),
-  };
-  for (const [name, file] of Object.entries(FILES))
+  for (const [name, file] of Object.entries(DICOM_FILES))
     it(`${name} is read, apart from its pixels`, async () => {
       for (const content of [file, xml(`<a>${file.toString('base64')}</a>`)]) {
         const { text, causes } = await read(content);
