@@ -8,9 +8,11 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync, sign } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { dkimVerify } from 'mailauth/lib/dkim/verify.js';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { dkimRecord } from '#domain/mail/dkim/dkim-record.ts';
+import { createMailAuthentication, createSigningQueue } from '#node/mail/dkim/mail-authentication.ts';
 import { finishCopy, type OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { MailSigning, SigningKey } from '#node/mail/dkim/signing-key.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -144,6 +146,51 @@ describe('a DKIM signature', () => {
     assert.ok(whole.subarray(-mail.length).equals(mail), whole.toString());
     assert.equal(left.header.envelope.body, '8BITMIME');
     assert.equal((await verdicts(whole)).filter((verdict) => verdict === 'pass').length, 2);
+  });
+});
+
+describe('the signing queue', () => {
+  const fields = `From: A <a@${DOMAIN}>\r\nSubject: x\r\n\r\n`;
+  const lines = (count: number): Buffer => Buffer.from(`${'Zm9v'.repeat(19)}\r\n`.repeat(count));
+
+  /** Like the real writer, it reads the copies only after waiting for the disk. */
+  async function queued(copies: readonly Pick<OutgoingCopy, 'chunks' | 'untouched'>[]): Promise<Buffer[]> {
+    const ports = { keys, hostname: 'gateway.example.org', scratch: tmpdir(), signing: () => signing };
+    const written: Buffer[] = [];
+    const queue = createSigningQueue(
+      {
+        async write(finished) {
+          await setImmediate();
+          for (const { chunks } of finished) written.push(Buffer.concat([...chunks]));
+        },
+      },
+      createMailAuthentication({ ...ports, fetch: { resolveRecords: () => assert.fail('no DNS query') } }),
+    );
+    await queue.write(copies.map((copy) => ({ ...copy, header, writtenBy: { domain: DOMAIN } })));
+    return written;
+  }
+
+  it('writes every byte of copies that have waited in memory and in a file', async () => {
+    const originals = [1, 5000, 30_000].map((count) => [Buffer.from(fields), lines(count)]);
+    const written = await queued(originals.map((chunks) => ({ chunks })));
+    for (const [i, chunks] of originals.entries()) {
+      const original = Buffer.concat(chunks);
+      assert.ok(written[i]!.subarray(-original.length).equals(original), `copy ${i}`);
+      assert.deepEqual(await verdicts(written[i]!), ['pass', 'pass']);
+    }
+  });
+
+  it('signs the whole of a body whose first 8-bit byte comes late', async () => {
+    const old = 'DKIM-Signature: v=1; a=rsa-sha256; d=list.example; s=list; h=from; bh=x; b=x\r\n';
+    const body = [lines(1000), Buffer.from('a '), Buffer.from(' Gr\u00fc\u00dfe\r\n'), lines(1000)];
+    const [unchanged, encoded] = await queued([
+      { chunks: [Buffer.from(old + fields), ...body], untouched: true },
+      { chunks: [Buffer.from(fields), ...body] },
+    ]);
+    assert.ok(unchanged!.includes(Buffer.concat(body)));
+    assert.deepEqual((await verdicts(unchanged!)).slice(0, 2), ['pass', 'pass']);
+    assert.ok(encoded!.every((byte) => byte < 0x80));
+    assert.deepEqual(await verdicts(encoded!), ['pass', 'pass']);
   });
 });
 

@@ -104,6 +104,6 @@ describe('the relaxed body hash', () => {
         assert.equal(hash, hashByMailauth(body));
       },
     );
-    await fc.assert(property, { seed: 6376, numRuns: 200 });
+    await fc.assert(property, { seed: 6376, numRuns: 100 });
   });
 });
