@@ -12,12 +12,14 @@ import {
   type SecureContextOptions,
   type TLSSocket,
 } from 'node:tls';
+import { LRUCache } from 'lru-cache';
 import { publishedTlsRoots, type TlsRoot } from '#node/platform/levels/tls-roots.ts';
 
 /** The trust settings that `openssl x509 -addreject anyExtendedKeyUsage` appends to a certificate. */
 const REJECT_ALL_USES = Buffer.from('3008a0060604551d2500', 'hex');
 
 const CERTIFICATES_MAX = 16; // In a chain, where each may be verified against all others.
+const CHAINS_MAX = 1000; // Remembered per set of trusted CAs, a few hundred bytes each.
 
 /** Read once, because `receive` replaces the defaults. */
 let runtimeCas: readonly string[] | undefined;
@@ -51,13 +53,17 @@ export function publicCas(): readonly string[] {
   ];
 }
 
-function findRoot({ publicKey }: X509Certificate): TlsRoot | undefined {
-  const key = hash('sha256', publicKey.export({ type: 'spki', format: 'der' }));
+/** Exporting a key costs as much as verifying a signature. */
+const keyDigests = new WeakMap<X509Certificate, string>();
+
+function findRoot(ca: X509Certificate): TlsRoot | undefined {
+  const key = keyDigests.get(ca) ?? hash('sha256', ca.publicKey.export({ type: 'spki', format: 'der' }));
+  keyDigests.set(ca, key);
   return publishedTlsRoots()?.find(({ publicKeySha256 }) => publicKeySha256 === key);
 }
 
 /** Whether an operator has distrusted this root, or the leaf was issued after the root's distrust date. */
-export function isDistrustedFor(leaf: X509Certificate, ca: X509Certificate): boolean {
+export function isDistrustedFor(leaf: Pick<X509Certificate, 'validFromDate'>, ca: X509Certificate): boolean {
   const root = findRoot(ca);
   if (!root) return false;
   return root.isDistrusted || leaf.validFromDate.getTime() > (root.distrustAfter ?? Infinity);
@@ -94,13 +100,13 @@ export function hasPublicRoot(chain: string): boolean {
 function checkRoot(
   peer: DetailedPeerCertificate,
   socket: TLSSocket | undefined,
-  getTrustedCas: () => X509Certificate[],
+  findAnchors: AnchorFinder,
 ): Error | undefined {
   if (!publishedTlsRoots()?.some((root) => root.isDistrusted || root.distrustAfter !== null))
     return undefined;
   try {
-    const leaf = new X509Certificate(peer.raw);
-    if (findAnchors(peer, socket, getTrustedCas()).some((ca) => !isDistrustedFor(leaf, ca))) return undefined;
+    const chain = findAnchors(peer, socket);
+    if (chain.anchors.some((ca) => !isDistrustedFor(chain, ca))) return undefined;
   } catch (error) {
     return error as Error; // The server sent a certificate with an unreadable key.
   }
@@ -131,12 +137,11 @@ export function publicTlsOptions(
         toPem('TRUSTED CERTIFICATE', Buffer.concat([Buffer.from(der, 'base64url'), REJECT_ALL_USES])),
       );
     const cas = [...publicCas(), ...extraCas];
-    let parsed: X509Certificate[] | undefined;
-    const getTrustedCas = (): X509Certificate[] => (parsed ??= parseCas(cas));
+    const findAnchors = createAnchorFinder(cas);
     options = {
       secureContext: createSecureContext({ ...context, ca: [...rejected, ...cas] }),
       checkServerIdentity: (host, peer, socket?: TLSSocket) =>
-        checkServerIdentity(host, peer) ?? checkRoot(peer as DetailedPeerCertificate, socket, getTrustedCas),
+        checkServerIdentity(host, peer) ?? checkRoot(peer as DetailedPeerCertificate, socket, findAnchors),
     };
     cachedRoots = roots;
     return options;
@@ -148,10 +153,11 @@ interface ChainLink {
   readonly issuerCertificate?: ChainLink | undefined;
 }
 
-function listCertificates(first: ChainLink): X509Certificate[] {
+/** Returns DER, leaf first. */
+function listCertificates(first: ChainLink): Buffer[] {
   const links = new Set([first]);
   for (const { issuerCertificate } of links) if (issuerCertificate) links.add(issuerCertificate);
-  return [...links].slice(0, CERTIFICATES_MAX).map(({ raw }) => new X509Certificate(raw));
+  return [...links].slice(0, CERTIFICATES_MAX).map(({ raw }) => raw);
 }
 
 const isIssuedBy = (certificate: X509Certificate, issuer: X509Certificate): boolean =>
@@ -176,14 +182,47 @@ function followSignatures(
   return anchors;
 }
 
-/** Node.js links `peer` by name alone, and drops certificates that were sent out of order. The socket has them all. */
-function findAnchors(
-  peer: DetailedPeerCertificate,
-  socket: TLSSocket | undefined,
-  trusted: readonly X509Certificate[],
-): X509Certificate[] {
-  const anchors = followSignatures(listCertificates(peer), trusted);
-  if (anchors.length > 0) return anchors;
-  const sent = socket?.getPeerX509Certificate();
-  return sent ? followSignatures(listCertificates(sent), trusted) : [];
+interface AnchoredChain {
+  /** The leaf's. */
+  readonly validFromDate: Date;
+  readonly anchors: readonly X509Certificate[];
+  /** When the next of its certificates expires, which may break a path. */
+  readonly changesAtMs: number;
+}
+
+type AnchorFinder = (peer: DetailedPeerCertificate, socket: TLSSocket | undefined) => AnchoredChain;
+
+/**
+ * Remembers where the signatures of each chain lead, because following them costs about as much as the handshake. It
+ * remembers no verdict: OpenSSL verifies every connection, and distrust is looked up each time.
+ */
+function createAnchorFinder(trustedCas: readonly string[]): AnchorFinder {
+  const chains = new LRUCache<string, AnchoredChain>({ max: CHAINS_MAX });
+  let trusted: X509Certificate[] | undefined;
+
+  function follow(first: ChainLink): AnchoredChain {
+    const encoded = listCertificates(first);
+    const key = hash('sha256', Buffer.concat(encoded)); // DER is self-delimiting.
+    const nowMs = Date.now();
+    const known = chains.get(key);
+    if (known && nowMs < known.changesAtMs) return known;
+    trusted ??= parseCas(trustedCas);
+    const certificates = encoded.map((der) => new X509Certificate(der));
+    const expiries = certificates.map(({ validToDate }) => validToDate.getTime());
+    const chain = {
+      validFromDate: certificates[0]!.validFromDate,
+      anchors: followSignatures(certificates, trusted),
+      changesAtMs: Math.min(...expiries.filter((expiryMs) => expiryMs >= nowMs)),
+    };
+    chains.set(key, chain);
+    return chain;
+  }
+
+  return (peer, socket) => {
+    const linked = follow(peer);
+    if (linked.anchors.length > 0) return linked;
+    // Node.js links `peer` by name alone, and drops certificates that were sent out of order. The socket has them all.
+    const sent = socket?.getPeerX509Certificate();
+    return sent ? follow(sent) : linked;
+  };
 }

@@ -1,6 +1,7 @@
 /** Every kind of TLS client follows the published roots, against a real server and certificates from OpenSSL. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:https';
@@ -196,6 +197,30 @@ it('accepts ordinary chains while another root has a distrust date', async () =>
   await presentChain(key, [leaf], [issuing]);
   const selfSigned = ca.issue([host], { use: 'serverAuth', selfSigned: true });
   await presentChain(selfSigned.key, [selfSigned.cert], [selfSigned.cert]);
+});
+
+it('follows the signatures of a chain once, until a certificate expires or the roots change', async (t) => {
+  const verify = t.mock.method(X509Certificate.prototype, 'verify');
+  const { cert, key } = ca.issue([host], { use: 'serverAuth' });
+  const [leaf = '', issuing = ''] = cert.split(/(?=-----BEGIN)/);
+  const roots = [toTlsRoot(ca), toTlsRoot(crossSigner, { distrustAfter: 0 })];
+  publish(roots);
+  await presentChain(key, [leaf, issuing]);
+  assert.ok(verify.mock.callCount() > 0);
+  verify.mock.resetCalls();
+  await presentChain(key, [leaf, issuing]);
+  assert.equal(verify.mock.callCount(), 0);
+
+  // OpenSSL keeps the real time, so only the remembered path is at stake.
+  const afterExpiryMs = new X509Certificate(issuing).validToDate.getTime() + 1;
+  const now = t.mock.method(Date, 'now', () => afterExpiryMs);
+  await assert.rejects(presentChain(key, [leaf, issuing]), /distrusted for this certificate/);
+  now.mock.restore();
+
+  publish(roots);
+  await presentChain(key, [leaf, issuing]);
+  publish([toTlsRoot(ca, { distrustAfter: 0 })]);
+  await assert.rejects(presentChain(key, [leaf, issuing]), /distrusted for this certificate/);
 });
 
 it("does not fall back to Node.js's roots if the list is empty or damaged", () => {
