@@ -23,7 +23,7 @@ const TOKEN_CHARACTERS_MIN = 22; // 128 bits.
 export function parseChallengeToken(header: Header): string | null {
   if (!/^auto-generated\b/i.test(firstValue(header, 'auto-submitted') ?? 'auto-generated')) return null;
   const [, rawToken] = /^ACME:\s+(.+)$/s.exec(decodeSubject(header)) ?? [];
-  const token = rawToken?.replace(/\s/g, '').replace(/=+$/, '') ?? '';
+  const token = rawToken?.replace(/\s/g, '').replace(/(?<!=)=+$/, '') ?? '';
   return token.length >= TOKEN_CHARACTERS_MIN && /^[\w-]+$/.test(token) ? token : null;
 }
 

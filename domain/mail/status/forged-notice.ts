@@ -88,7 +88,7 @@ export function removePhrases(text: string, isMarkup: boolean, phrases: readonly
     const segments: string[] = [];
     let at = 0;
     for (const [start, end] of ranges) {
-      const tags = isMarkup ? (clean.slice(start, end).match(/<[^>]*>/g) ?? []) : [];
+      const tags = isMarkup ? findTags(clean.slice(start, end)) : [];
       segments.push(clean.slice(at, start), PLACEHOLDER, ...tags);
       at = end;
     }
@@ -96,6 +96,9 @@ export function removePhrases(text: string, isMarkup: boolean, phrases: readonly
   }
   return PLACEHOLDER;
 }
+
+/** The search ends with the last tag, because each `<` after it would be followed to the end. */
+const findTags = (html: string): string[] => html.slice(0, html.lastIndexOf('>') + 1).match(/<[^>]*>/g) ?? [];
 
 /** Returns non-overlapping ranges of the text, in order. */
 function findPhrases(text: string, isMarkup: boolean, phrases: readonly string[]): [number, number][] {

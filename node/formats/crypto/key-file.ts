@@ -24,7 +24,7 @@ export interface KeyBlock {
   readonly isComplete: boolean;
 }
 
-const LINE_DECORATION = /^(?:[\s>|\u200b\ufeff]|- (?=-))+|[\s\u200b\ufeff]+$/g;
+const LINE_DECORATION = /^(?:[\s>|\u200b\ufeff]|- (?=-))+|(?<![\s\u200b\ufeff])[\s\u200b\ufeff]+$/g;
 /** Word processors turn two hyphens into a dash, and users miss the first or last one when copying. */
 const BOUNDARY_LINE =
   /[-\u2010-\u2015]{2,8} ?(BEGIN|END) ([A-Z0-9][A-Z0-9 ,/]{0,60}?) ?[-\u2010-\u2015]{2,8}/g;
@@ -111,7 +111,7 @@ export function readKeyFile(octets: Uint8Array): KeyFilePart[] {
     .toString('latin1')
     .replaceAll('\0', '')
     .replace(/^\u00ef\u00bb\u00bf/, '');
-  const isBase64 = /^[\sA-Za-z0-9+/]{100,}={0,2}\s*$/.test(text);
+  const isBase64 = /^[\sA-Za-z0-9+/]{100,}(?:={1,2}\s*)?$/.test(text);
   return isBase64 ? parseBinary(Buffer.from(text, 'base64')) : [];
 }
 

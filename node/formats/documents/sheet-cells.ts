@@ -24,7 +24,7 @@ export function createCellTextCollector() {
 
 /** `C7` → 2. */
 export const parseColumnIndex = (reference: string): number =>
-  [...reference.replace(/\d+$/, '')].reduce((sum, char) => sum * 26 + char.charCodeAt(0) - 64, 0) - 1;
+  [...reference.replace(/(?<!\d)\d+$/, '')].reduce((sum, char) => sum * 26 + char.charCodeAt(0) - 64, 0) - 1;
 
 /** Excel stores 17 digits and shows 15: `4711.1000000000004` → `4711.1`. */
 export const normalizeCellNumber = (stored: string): string =>

@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { toOctets } from '#domain/formats/mime/octets.ts';
+import { findCommandCandidates, removeCommands } from '#domain/formats/mime/subject.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { parseChallengeToken } from '#domain/mail/acme-challenge.ts';
 import { parseAutomaticMessage } from '#domain/mail/automatic-message.ts';
@@ -47,7 +48,7 @@ const TOKENS = toTokens(
   '=?utf-8?q?',
   '?=',
 );
-const OPTIONS = { share: 1 / 3, seed: SEED, tokens: TOKENS, mutators: TEXT_MUTATORS };
+const OPTIONS = { share: 1 / 4, seed: SEED, tokens: TOKENS, mutators: TEXT_MUTATORS };
 
 const REPORTS = [QMAIL_BOUNCE, ...[BOUNCES, RECEIPTS, ABSENCE_NOTICES].flatMap(Object.values)].map(
   ({ text }) => mail(text),
@@ -103,6 +104,26 @@ describe(`mutated input, seed ${SEED}`, () => {
         readAutocryptKey(header, 'jo@example.com');
         buildOutline(octets, result.value);
         assert.match(parseChallengeToken(header) ?? '', /^[\w-]*$/);
+      },
+    }));
+
+  it('in a subject never leaves a command in it once commands are removed', () =>
+    fuzz({
+      ...OPTIONS,
+      cases: 500,
+      corpus: toTokens(
+        'Re: {secure} Prices',
+        '[secure, sms:+31612345678] Prices #secure',
+        '{sec{secure}ure} {password=a b} x',
+      ),
+      tokens: toTokens(' ', '{', '}', '[', ']', '#', ',', ':', '=', 'secure'),
+      feed(input) {
+        const commands = new Set(['secure', '[secure]', '#secure', 'password=']);
+        const remaining = findCommandCandidates(removeCommands(input.toString(), commands));
+        assert.deepEqual(
+          remaining.filter((word) => commands.has(word)),
+          [],
+        );
       },
     }));
 

@@ -1,9 +1,10 @@
-/** Feeds mutated OCSP messages, timestamps and proofs of delivery to their verifiers: no change alters what they certify. */
+/** Feeds mutated key files, OCSP messages, timestamps and proofs of delivery to their readers. No change alters what they certify. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { encodeDer, integer, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
+import { readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { readTimeStampResponse } from '#node/formats/crypto/time-stamp/query.ts';
 import { readTimeStamp } from '#node/formats/crypto/time-stamp/token.ts';
 import {
@@ -17,7 +18,7 @@ import { X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import { readContainer } from '#node/formats/delivery-proof/proof-container.ts';
 import { ProofError } from '#node/formats/delivery-proof/proof-error.ts';
 import { readProof } from '#node/formats/delivery-proof/verify-proof.ts';
-import { BINARY_MUTATORS, fuzz, fuzzSeed, toTokens } from '#test/support/fault/mutation.ts';
+import { BINARY_MUTATORS, fuzz, fuzzSeed, TEXT_MUTATORS, toTokens } from '#test/support/fault/mutation.ts';
 import { NOW, root, userCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 
 const SEED = fuzzSeed(6960);
@@ -32,7 +33,7 @@ const TOKENS = toTokens(
   '<<',
   '(',
 );
-const OPTIONS = { cases: 400, share: 1 / 4, seed: SEED, tokens: TOKENS, mutators: BINARY_MUTATORS };
+const OPTIONS = { cases: 400, share: 1 / 5, seed: SEED, tokens: TOKENS, mutators: BINARY_MUTATORS };
 
 const PROOF = readFileSync('test/support/fixtures/delivery-proof/version-1.pdf');
 const { signedStatement, timeStampToken } = readContainer(PROOF);
@@ -54,6 +55,21 @@ function unlessMalformed<T>(read: () => T): T | null {
 }
 
 describe(`mutated input, seed ${SEED}`, () => {
+  it('in a key file causes no error', () => {
+    const pem = readFileSync('test/support/fixtures/delivery-proof/root.pem', 'latin1');
+    const der = Buffer.from(ca.certificate.der);
+    const corpus = [der, ...toTokens(pem, pem.replace(/^/gm, '> '), der.toString('base64'))];
+    for (const file of corpus) assert.equal(readKeyFile(file)[0]?.kind, 'certificates');
+    const tokens = toTokens(' ', '\n', '\0', '>', '- ', '=', '-----BEGIN PGP PUBLIC KEY BLOCK-----\n');
+    return fuzz({
+      ...OPTIONS,
+      corpus,
+      tokens,
+      mutators: TEXT_MUTATORS,
+      feed: (input) => void readKeyFile(input),
+    });
+  });
+
   it('in an OCSP request is rejected or can be answered', () =>
     fuzz({
       ...OPTIONS,
