@@ -111,6 +111,7 @@ export async function readExcelBinary(storage: Storage, context: ReaderContext):
   let is1904 = false;
   const writeCell = createCellWriter(context);
   let sheet = 0;
+  let substreams = 0;
   let formula: Buffer = Buffer.alloc(6);
   const addCell = (data: Buffer, text: string, offset = 0): void =>
     writeCell(sheet * 0x1_00_00 + data.readUInt16LE(0), data.readUInt16LE(2) + offset, text);
@@ -120,7 +121,8 @@ export async function readExcelBinary(storage: Storage, context: ReaderContext):
   for (const [type, chunks] of readRecords(stream)) {
     const data = chunks[0]!;
     if (type === FILE_PASS) throw new UnreadableError('encrypted');
-    if (type === END) sheet += 1;
+    if (type === BEGIN) substreams += 1;
+    else if (type === END) sheet += 1;
     else if (type === FORMAT) formatCodes.set(data.readUInt16LE(0), createStringReader(chunks, 2)());
     else if (type === XF)
       formats.push(createNumberFormat(data.readUInt16LE(2), formatCodes.get(data.readUInt16LE(2)), is1904));
@@ -148,6 +150,8 @@ export async function readExcelBinary(storage: Storage, context: ReaderContext):
     else if (type === DRAWING) drawings.push(chunks);
     else if (type === OBJECT) drawings.push(chunks.slice(1)); // A long drawing continues after its objects.
   }
+  // After a record with a wrong length, the records that follow are not found, and neither is the end.
+  if (sheet < substreams) context.reportUnreadable('damaged');
   context.writeAuxiliary(`\n${extraText.join('\n')}\n`);
   await readShapeText(Buffer.concat(drawings.flat()), context);
   readOfficeArt(Buffer.concat(pictureStore.flat()), context);

@@ -53,7 +53,8 @@ describe('Excel', () => {
   const record = (type: number, ...data: Buffer[]): Buffer =>
     join(uint16(type, join(...data).length), ...data);
   const string = (text: string): Buffer => join(uint16(text.length), latin1(`\0${text}`));
-  const workbook = (...records: Buffer[]): Buffer => join(record(0x809, uint16(0x600, 5)), ...records);
+  const workbook = (...records: Buffer[]): Buffer =>
+    join(record(0x809, uint16(0x600, 5)), ...records, record(0x0a));
 
   it('reads formatted numbers, rich text, chart titles, prompts and WordArt', async () => {
     const Workbook = workbook(
@@ -66,6 +67,11 @@ describe('Excel', () => {
       record(0xec, shapeProperty(0xc0, wide('art\0'))),
     );
     assert.equal(await readText({ Workbook }), '401 023 2137\trich\ntitle\nprompt\nart\n');
+  });
+
+  it('reports a record whose length swallows the cells after it', async () => {
+    const Workbook = workbook(uint16(0x42, 0x4002, 1200), record(0x204, uint16(0, 0, 0), string('hidden')));
+    assert.deepEqual((await read(compoundFile({ Workbook }))).causes, ['damaged']);
   });
 
   it('labels a custom property', async () => {
