@@ -75,6 +75,9 @@ export async function readTar(bytes: Buffer, context: ReaderContext): Promise<vo
     const isExtendedHeader = /[xgLK]/.test(typeFlag);
     if (isExtendedHeader) context.write(`${content.toString()}\n`);
     else if (size > 0) await readEntry(name, content, context);
-    at += Math.ceil(size / TAR_BLOCK_BYTES) * TAR_BLOCK_BYTES;
+    const end = at + Math.ceil(size / TAR_BLOCK_BYTES) * TAR_BLOCK_BYTES;
+    const padding = bytes.subarray(at + size, end);
+    if (padding.some((octet) => octet !== 0)) context.reportUnreadable('damaged');
+    at = end;
   }
 }

@@ -23,7 +23,8 @@ export function detectTextEncoding(bytes: Uint8Array): TextEncoding | null {
   if (encoding !== 'utf-8') {
     const text = new TextDecoder(encoding).decode(head);
     // Any bytes decode as UTF-16. Without a byte-order mark, only mostly Latin text is accepted.
-    const isLikely = head[0]! >= 0xfe || text.replace(/[^\t-~]+/g, '').length * 2 > text.length;
+    const hasMark = /^(?:fffe|feff)$/.test(head.toString('hex', 0, 2));
+    const isLikely = hasMark || text.replace(/[^\t-~]+/g, '').length * 2 > text.length;
     if (isLikely && !isBinary(text)) return encoding;
   }
   return isBinary(head.toString('latin1')) ? null : 'utf-8';

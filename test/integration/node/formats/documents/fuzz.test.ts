@@ -1,7 +1,7 @@
 /** Feeds mutated archives to their readers: they keep to their limits, and a damaged archive never counts as read. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
@@ -28,7 +28,7 @@ after(() => rmSync(folder, { recursive: true }));
 function archive(name: string, program: string, ...options: string[]): Buffer {
   writeFileSync(join(folder, 'a.txt'), FILLER);
   writeFileSync(join(folder, 'b.txt'), LETTER);
-  execFileSync('touch', ['-d', '2026-01-01T00:00:00Z', 'a.txt', 'b.txt'], { cwd: folder });
+  for (const file of ['a.txt', 'b.txt']) utimesSync(join(folder, file), 0, 1e9); // So that a seed repeats its run.
   rmSync(join(folder, name), { force: true });
   execFileSync(program, [...options, name, 'a.txt', 'b.txt'], { cwd: folder });
   return readFileSync(join(folder, name));
@@ -82,6 +82,15 @@ describe(`a mutated archive, seed ${SEED}`, () => {
       if (input.includes(MARKER)) assertReadOrReported(reading, MARKER);
     }
     await fuzz({ ...OPTIONS, corpus, feed });
+  });
+
+  it('in tar is reported if a header is damaged, or if text follows the end of a file', async () => {
+    const file = archive('files.tar', 'tar', '--format=ustar', '-cf');
+    const textEnd = file.indexOf(MARKER) + MARKER.length + 1;
+    for (const at of [0, textEnd]) {
+      const { causes } = await readWithinLimits(Buffer.from(file).fill('x', at, at + 1));
+      assert.deepEqual(causes, ['damaged']);
+    }
   });
 
   it('in 7z keeps to the limits if the checksum of its header is right', async () => {

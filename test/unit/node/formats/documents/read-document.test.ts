@@ -52,6 +52,14 @@ describe('text', () => {
     assert.deepEqual([text, causes], ['xxxxxxxxxx\n', ['too-large']]);
   });
 
+  it('is not binary data that begins with half a byte-order mark', async () => {
+    const binary = Buffer.from(
+      Array.from({ length: 200 }, (_, index) => (index % 8 === 4 ? 0 : 0x30 + (index % 64))),
+    );
+    for (const first of [0xfe, 0xff])
+      assert.deepEqual((await read(Buffer.from(binary).fill(first, 0, 1))).causes, ['unsupported']);
+  });
+
   it('is unreadable where it turns into something else', async () => {
     const binary = Buffer.from(Array.from({ length: 9_000 }, (_, index) => (index * 7) % 256));
     for (const [content, cause] of [
