@@ -41,10 +41,22 @@ export function decompressWithinLimit(
   }
 }
 
+/** What `gunzipSync` returns with the option `info`. */
+interface GunzipResult {
+  readonly buffer: Buffer;
+  readonly engine: { readonly bytesWritten: number };
+}
+
 /** Some senders of DMARC reports append line breaks to the file. */
 export function readGzip(bytes: Buffer, context: ReaderContext): Promise<void> {
   const end = bytes.findLastIndex((byte) => byte !== 0x0d && byte !== 0x0a) + 1;
-  return context.readFile(decompressWithinLimit(gunzipSync, bytes.subarray(0, end), context));
+  function gunzip(packed: Buffer, options: ZlibOptions): Buffer {
+    const { buffer, engine } = gunzipSync(packed, { ...options, info: true }) as unknown as GunzipResult;
+    // Node.js stops at a zero byte after a member, whatever follows it.
+    if (packed.subarray(engine.bytesWritten).some((byte) => byte !== 0)) context.reportUnreadable('damaged');
+    return buffer;
+  }
+  return context.readFile(decompressWithinLimit(gunzip, bytes.subarray(0, end), context));
 }
 
 const TAR_BLOCK_BYTES = 512;

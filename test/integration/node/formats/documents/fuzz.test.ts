@@ -17,6 +17,7 @@ const SEED = fuzzSeed(1952);
 const MARKER = 'NL91 ABNA 0417 1643 00';
 const FILLER = Array.from({ length: 40 }, (_, i) => `${i ** 3}${'.'.repeat(i % 9)}\n`).join('');
 const LETTER = Buffer.from(`${FILLER}${MARKER}\n`);
+const FIRST_MEMBER = gzipSync(FILLER);
 /** Anything shorter has lost its signature, and is plain text. */
 const SIGNATURE_BYTES = 10;
 const TOKENS = toTokens('PK\x01\x02', 'PK\x03\x04', 'PK\x05\x06', '/', '0', '7', '\x17', '\x21');
@@ -41,7 +42,7 @@ const CHECKSUMMED: Readonly<Record<string, () => Buffer[]>> = {
     [['-X'], ['-X', '-0'], ['-X', '-fz'], ['-X', '-fd']].map((options) =>
       archive('files.zip', 'zip', ...options),
     ),
-  gzip: () => [gzipSync(LETTER), Buffer.concat([gzipSync(FILLER), gzipSync(LETTER)])],
+  gzip: () => [gzipSync(LETTER), Buffer.concat([FIRST_MEMBER, gzipSync(LETTER)])],
   bzip2: () => [pack('bzip2 -1', LETTER)],
   xz: () =>
     ['xz -1', 'xz -0 --check=crc32', 'xz -0 --check=sha256 --block-size=200'].map((command) =>
@@ -67,7 +68,9 @@ describe(`a mutated archive, seed ${SEED}`, () => {
       await assertIntact(corpus);
       async function feed(input: Buffer): Promise<void> {
         const reading = await readWithinLimits(input);
-        if (input.length >= SIGNATURE_BYTES) assertReadOrReported(reading, MARKER);
+        // The first of two gzip members is a whole file.
+        if (input.length >= SIGNATURE_BYTES && !input.equals(FIRST_MEMBER))
+          assertReadOrReported(reading, MARKER);
       }
       await fuzz({ ...OPTIONS, corpus, feed });
     });

@@ -182,6 +182,12 @@ it('recognises the archive formats of Unix', () => {
     assert.ok(isArchive(sniffMediaType(Buffer.from(header.padEnd(512, '\0'), 'latin1'))), format);
 });
 
+it('reads a gzip file that is padded with zeros, and reports a member after them', async () => {
+  const padded = Buffer.concat([gzipSync('first '), gzipSync('second'), Buffer.alloc(9)]);
+  assert.equal(await textOf(padded), 'first second\n');
+  assert.deepEqual((await read(Buffer.concat([padded, gzipSync('third')]))).causes, ['damaged']);
+});
+
 it('reads a gzip file that is followed by line breaks', async () => {
   for (const end of ['\r\n', '\n', '\r\n\r\n'])
     assert.match(await textOf(Buffer.concat([gzipSync('A report'), latin1(end)])), /A report/);
