@@ -85,8 +85,29 @@ function resolveBidiLevels(
 ): { levels: Uint8Array | null; rightToLeft: boolean } {
   if (direction !== 'rtl' && !RIGHT_TO_LEFT.test(text)) return { levels: null, rightToLeft: false };
   bidi ??= bidiFactory();
-  const { levels, paragraphs } = bidi.getEmbeddingLevels(text, direction === 'auto' ? undefined : direction);
-  return { levels, rightToLeft: (paragraphs[0]?.level ?? 0) % 2 === 1 };
+  const levels = new Uint8Array(text.length);
+  let baseLevel: number | undefined;
+  let start = 0;
+  for (const end of findBidiSectionEnds(text)) {
+    const section = bidi.getEmbeddingLevels(
+      text.slice(start, end),
+      direction === 'auto' ? undefined : direction,
+    );
+    levels.set(section.levels, start);
+    baseLevel ??= section.paragraphs[0]?.level;
+    start = end;
+  }
+  return { levels, rightToLeft: (baseLevel ?? 0) % 2 === 1 };
+}
+
+const NON_LETTERS_MAX = 1_000;
+const NON_LETTERS = new RegExp(`\\P{L}{1,${NON_LETTERS_MAX}}`, 'gu');
+
+/** From each digit, bidi-js searches back to a letter. Long runs without one are split, or they would take quadratic time. */
+function* findBidiSectionEnds(text: string): Generator<number> {
+  for (const { 0: run, index } of text.matchAll(NON_LETTERS))
+    if (run.length >= NON_LETTERS_MAX) yield index + run.length;
+  yield text.length;
 }
 
 /**

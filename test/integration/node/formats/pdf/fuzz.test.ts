@@ -34,15 +34,26 @@ const OPTIONS = {
   mutators: TEXT_MUTATORS,
 };
 
+function render(input: Buffer): void {
+  const pdf = renderPdf(textMail('Mutated', input.toString(), 'text/html; charset=utf-8'));
+  assert.match(pdf.toString('latin1', pdf.length - 10), /%%EOF/);
+}
+
 describe(`mutated HTML, seed ${SEED}`, () => {
   it('is always rendered', () =>
     fuzz({
       ...OPTIONS,
       cases: 20,
-      feed(input) {
-        const pdf = renderPdf(textMail('Mutated', input.toString(), 'text/html; charset=utf-8'));
-        assert.match(pdf.toString('latin1', pdf.length - 10), /%%EOF/);
-      },
+      feed: render,
+    }));
+
+  it('is rendered with a long run of numbers in right-to-left text', () =>
+    fuzz({
+      ...OPTIONS,
+      cases: 1,
+      share: 0,
+      mutators: [() => Buffer.from(`<p>שלום${'-1'.repeat(100_000)}`)],
+      feed: render,
     }));
 
   it('reaches the browser without an element that loads or runs something', () =>
