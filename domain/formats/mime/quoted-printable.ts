@@ -138,10 +138,7 @@ class Decoder {
     this.#length = 0;
     for (let i = 0; i < chunk.length; i += 1) {
       if (this.#state === 'text' && this.#spaces.length === 0) {
-        const end = endOfPlainRun(chunk, i);
-        this.#out.set(chunk.subarray(i, end), this.#length);
-        this.#length += end - i;
-        i = end;
+        i = this.#copyPlainRun(chunk, i);
         if (i === chunk.length) break;
       }
       const octet = chunk[i]!;
@@ -159,6 +156,24 @@ class Decoder {
       this.#put(this.#digit);
     }
     return this.#out.subarray(0, this.#length); // A trailing `=` or trailing white space is dropped.
+  }
+
+  /** Copies literal text, and returns where it ends: before `=`, a line ending, or white space that may precede one. */
+  #copyPlainRun(chunk: Uint8Array, start: number): number {
+    const stop = Math.min(chunk.length, start + PENDING_SPACES_MAX); // Bounds the backward scan, which keeps the time linear.
+    const out = this.#out;
+    const shift = this.#length - start;
+    let end = start;
+    // Runs are too short for a native copy to pay off.
+    while (end < stop) {
+      const octet = chunk[end]!;
+      if (octet === EQUALS || octet === CR || octet === LF) break;
+      out[end + shift] = octet;
+      end += 1;
+    }
+    while (end > start && isSpace(chunk[end - 1]!)) end -= 1;
+    this.#length += end - start;
+    return end;
   }
 
   #consumeText(octet: number): void {
@@ -207,19 +222,6 @@ class Decoder {
     this.#out[this.#length] = octet;
     this.#length += 1;
   }
-}
-
-/** The end of a run of literal text: before `=`, a line ending, or white space that may precede one. */
-function endOfPlainRun(chunk: Uint8Array, start: number): number {
-  const stop = Math.min(chunk.length, start + PENDING_SPACES_MAX); // Bounds the backward scan, which keeps the time linear.
-  let end = start;
-  while (end < stop) {
-    const octet = chunk[end]!;
-    if (octet === EQUALS || octet === CR || octet === LF) break;
-    end += 1;
-  }
-  while (end > start && isSpace(chunk[end - 1]!)) end -= 1;
-  return end;
 }
 
 function hexValue(octet: number): number {
