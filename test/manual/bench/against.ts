@@ -24,7 +24,7 @@ import { repeated, sendLoad, timedSink } from './timed-load.ts';
 const LONG_ROUNDS = 3 * ROUNDS;
 const MAILS = scaled(1000);
 const WARM_UP_MAILS = scaled(1500);
-const WARM_UP_ROUNDS = 3;
+const WARM_UP_ROUNDS = 6;
 const BUILD = `import * as p from './deploy/prepare.mjs'; p.ensureInstalled({ withTools: true }); p.ensureProgramBuilt();`;
 
 interface Measure extends Pick<Load, 'from' | 'to' | 'keepConnections' | 'file'> {

@@ -16,8 +16,8 @@ export interface MeasuredSize {
 export function measuredSizes(): MeasuredSize[] {
   const large = entityWith(randomAttachment(MB), coverNote());
   const sizes: Record<string, MeasuredSize> = {
-    '20kb': { title: '20 KB', count: scaled(400), entity: letterEntity(20 * KB), isReadable: true },
-    '1mb': { title: '1 MB', count: scaled(60), entity: large, isReadable: false },
+    '20kb': { title: '20 KB', count: scaled(200), entity: letterEntity(20 * KB), isReadable: true },
+    '1mb': { title: '1 MB', count: scaled(40), entity: large, isReadable: false },
   };
   return listedIn('BENCH_SIZES', Object.keys(sizes)).flatMap((name) => sizes[name] ?? []);
 }

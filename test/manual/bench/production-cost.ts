@@ -31,6 +31,8 @@ const DKIM_DOMAIN = 'signed.example';
 const TLS_DOMAIN = 'tls.example';
 const TLS_PARTNER = `bob@${TLS_DOMAIN}`;
 const BARE_RULES = protectedBy('smime');
+/** Many short rounds, because a shared machine changes its speed within seconds. */
+const SHORT_ROUNDS = 3 * ROUNDS;
 const PROCESSES = ['receive', 'protect', 'keys', 'send', 'web'];
 
 interface Step {
@@ -98,8 +100,8 @@ async function costsOf(stand: Stand, step: Step, size: MeasuredSize): Promise<Co
 async function sizeRows(stand: Stand, size: MeasuredSize): Promise<Result[]> {
   const sides = Object.fromEntries(STEPS.map((step) => [step.title, () => costsOf(stand, step, size)]));
   // Both gateways warm up with the same number of messages.
-  for (const step of STEPS) await send(stand, step, size.entity, size.count * (step.health ? 3 : 1));
-  const rounds = await alternate(ROUNDS, sides);
+  for (const step of STEPS) await send(stand, step, size.entity, size.count * (step.health ? 6 : 2));
+  const rounds = await alternate(SHORT_ROUNDS, sides);
   const details = STEPS.map(({ title }): Result => {
     const cell = (of: (costs: Costs) => number): string =>
       digits(median(rounds.map((round) => of(round[title]!))));

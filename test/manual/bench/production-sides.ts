@@ -1,7 +1,9 @@
 /** The installations that the production benchmark compares: one gateway, a pair, and Postfix with OpenDKIM and a filter. */
 import { ScratchCluster } from '#test/support/cluster/run-cluster.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
+import { bareConnection, TlsClient } from './bare-smtp.ts';
 import { benchGateway, furnish } from './bench-gateway.ts';
 import type { MailAuthority } from './mail-authority.ts';
 import { openDkimPeer } from './peer-opendkim.ts';
@@ -13,6 +15,7 @@ import { signWithDkim, wizardRules } from './production-settings.ts';
 const DOMAIN = 'example.org';
 /** The default. The test cluster's short lease could expire under full load. */
 const LEASE_MS = 15_000;
+const CERTIFICATE_MS = 90_000;
 
 /** What all sides share. */
 export interface Surroundings {
@@ -80,6 +83,12 @@ export async function singleGateway(around: Surroundings): Promise<Side> {
   return gatewaySide('one gateway', [gateway], resolver, signatures);
 }
 
+async function offersStartTls({ insidePort }: Gateway): Promise<boolean> {
+  const connection = await bareConnection(insidePort, new TlsClient()).catch(() => null);
+  connection?.close();
+  return connection !== null;
+}
+
 /** Both gateways take mail, and reply 250 only once the other has a copy. */
 export async function gatewayPair(around: Surroundings): Promise<Side> {
   const resolver = await localResolver(around);
@@ -95,7 +104,15 @@ export async function gatewayPair(around: Surroundings): Promise<Side> {
   const signatures = await provision(cluster.first, around, resolver);
   await cluster.init();
   await cluster.join('gateway');
-  for (const gateway of cluster.gateways) await cluster.whole(gateway);
+  for (const gateway of cluster.gateways) {
+    await cluster.whole(gateway);
+    // A new member gets its certificate from the CA a little later.
+    await until(
+      () => offersStartTls(gateway),
+      CERTIFICATE_MS,
+      () => 'a gateway does not offer STARTTLS',
+    );
+  }
   return gatewaySide('a pair', cluster.gateways, resolver, signatures);
 }
 

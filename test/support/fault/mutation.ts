@@ -56,7 +56,7 @@ const EXTREME_NUMBERS = [
 ].map((hex) => Buffer.from(hex, 'hex'));
 
 /** One to three changes that move nothing, so that the offsets in a binary format still lead somewhere. */
-export function overwrite(corpus: readonly Buffer[], tokens: readonly Buffer[], random: Random): Buffer {
+function overwrite(corpus: readonly Buffer[], tokens: readonly Buffer[], random: Random): Buffer {
   const bytes = Buffer.from(choose(corpus, random));
   for (let count = 1 + random(3); count > 0; count--) {
     let at = random(bytes.length);
