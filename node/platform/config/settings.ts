@@ -17,8 +17,8 @@ import { proxySettings } from './proxy-settings.ts';
 import { RETENTION_DAYS_MAX } from './retention.ts';
 import { scanSettings } from './scan-settings.ts';
 import { sendSettings } from './send-settings.ts';
-import { EXAMPLE_HOSTNAME, HEALTH_PORT } from './setting-defaults.ts';
 import { serviceSettings } from './service-settings.ts';
+import { EXAMPLE_HOSTNAME, HEALTH_PORT } from './setting-defaults.ts';
 import {
   filePath,
   listenAddress,

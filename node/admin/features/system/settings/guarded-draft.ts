@@ -18,8 +18,8 @@ import {
 import { isPlainObject, withEntry } from '#node/platform/config/entry-paths.ts';
 import { findPortClashes } from '#node/platform/config/listening-ports.ts';
 import { parseSettingsText } from '#node/platform/config/load-settings.ts';
-import { passwordTarget } from '#node/platform/config/password-target.ts';
 import { mergeShared } from '#node/platform/config/merge-shared.ts';
+import { passwordTarget } from '#node/platform/config/password-target.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';

@@ -36,7 +36,8 @@ globalThis.SealgateSavedMessage = (() => {
     const ids = [];
     for (const tab of await messenger.tabs.query({ type: 'messageDisplay' })) {
       const message = await messenger.messageDisplay.getDisplayedMessage(tab.id).catch(() => null);
-      if (message?.external && subjectKey(subject).endsWith(subjectKey(message.subject))) ids.push(message.id);
+      if (message?.external && subjectKey(subject).endsWith(subjectKey(message.subject)))
+        ids.push(message.id);
     }
     return ids;
   }
