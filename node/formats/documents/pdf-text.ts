@@ -120,8 +120,8 @@ async function readContent(
   }
   if (!hasText) context.reportUnreadable('no-text');
   const info = (await pdf.getMetadata()).info as Readonly<Record<string, unknown>>;
-  // The pages of such a form only ask for Adobe Reader.
-  if (info.IsXFAPresent && !info.IsAcroFormPresent) context.reportUnreadable('unsupported');
+  // XFA data is not read, and may hold values that no page or field shows.
+  if (info.IsXFAPresent) context.reportUnreadable('unsupported');
   context.writeAuxiliary(joinLines([info.Title, info.Subject, info.Keywords, info.Author]));
   const bookmarks = (await pdf.getOutline()) ?? [];
   for (const { title, items } of bookmarks) {
