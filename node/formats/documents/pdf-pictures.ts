@@ -1,10 +1,10 @@
 /**
  * Examines the pictures of a PDF in two passes. The first finds their places while the text is read. The second decodes those
- * that their places do not settle, and hands over the scans and screenshots. With OCR, it hands over every picture but a background,
- * and one that it could not examine makes the file unreadable.
+ * that their places do not settle, and hands over the scans and screenshots. With OCR, it hands over every picture but a background.
+ * A picture that it should have examined and could not makes the file unreadable.
  */
 import type { PDFDocumentProxy, PDFPageProxy } from 'unpdf/pdfjs';
-import { area, type Drawing, getPageGeometry, readDrawing } from './pdf-drawing.ts';
+import { area, type Box, type Drawing, getPageGeometry, readDrawing } from './pdf-drawing.ts';
 import { listPictureIds } from './pdf-picture-ids.ts';
 import { measurePrint } from './pdf-print.ts';
 import { encodeRaster, listPaintedIds, paintRaster, type Raster, shrinkPhoto } from './pdf-raster.ts';
@@ -30,6 +30,7 @@ import {
   isStrip,
   isUnderText,
   mayBeScan,
+  mayBeScreenshot,
   PAGE_SIZED_MIN,
   type PageFacts,
   REPORT_PAGES_MIN,
@@ -39,11 +40,14 @@ import { type ReaderContext, SCAN_CHARACTERS } from './reader-context.ts';
 /** Opens the PDF again, such that pictures of up to `pixelsMax` are decoded. */
 type PdfOpener = (pixelsMax: number, read: (pdf: PDFDocumentProxy) => Promise<void>) => Promise<void>;
 
-interface PicturePage extends PageFacts {
+interface PageRef {
   readonly number: number;
   /** The largest picture that may be decoded on this page. */
   readonly pixelsMax: number;
-  /** The pictures that cannot be scans or screenshots going by their size. They are examined only with OCR. */
+}
+
+interface PicturePage extends PageFacts, PageRef {
+  /** The pictures that are too small for `regions`, or too many. Without OCR, only those that may be screenshots. */
   readonly figures: readonly Region[];
   /** No earlier page has a picture in one of the same places. */
   readonly hasNewPlace: boolean;
@@ -63,17 +67,40 @@ const COVERED_PAGES_MAX = 2;
 /** A4 at 600 dpi. PDF.js decodes all the pictures of a page at once, so they share this. */
 const PAGE_PIXELS_MAX = 36_000_000;
 const PICTURE_PIXELS_MIN = 1_000_000;
-/** Processor time after which no further page is decoded. */
+/** Processor time after which no further scan is decoded. */
 const DECODING_MS_MAX = 4_000;
-const FIGURES_MS_MAX = 1_500;
-/** After this long for the whole file, decoding stops, and pages that are full of text are not searched for pictures. */
+/** Without OCR, the time for the logos of a long document. */
+const LOGOS_MS_MAX = 1_500;
+/** After this long for the whole file, no scan is decoded, and pages that are full of text are not searched for pictures. */
 const FILE_MS_MAX = 8_000;
-/** With OCR, figures are decoded until the file has taken this long. The process is stopped after 20 seconds. */
-const FILE_MS_MAX_WITH_OCR = 14_000;
+/** Screenshots and figures are decoded until the file has taken this long. The process is stopped after 20 seconds. */
+const FIGURES_END_MS = 14_000;
 
 /** A certain scan need not be decoded to be reported. */
 const isExamined = ({ regions, figures, print }: PicturePage): boolean =>
   [...regions, ...figures].every((region) => print.has(region) || isCertainScan(region));
+
+const toPlace = (box: Box): string => Object.values(box).map(Math.round).join();
+
+/** Opens the file once for each limit on pixels. */
+async function visitPages<Page extends PageRef>(
+  pages: readonly Page[],
+  open: PdfOpener,
+  isWanted: (page: Page) => boolean,
+  visit: (proxy: PDFPageProxy, page: Page) => Promise<void>,
+): Promise<void> {
+  for (const [pixelsMax, group] of Map.groupBy(pages, (page) => page.pixelsMax)) {
+    if (!group.some(isWanted)) continue;
+    await open(pixelsMax, async (pdf) => {
+      for (const page of group) {
+        if (!isWanted(page)) continue;
+        const proxy = await pdf.getPage(page.number);
+        await visit(proxy, page);
+        proxy.cleanup();
+      }
+    });
+  }
+}
 
 export class PdfPictures {
   readonly #bytes: Buffer;
@@ -82,6 +109,8 @@ export class PdfPictures {
   readonly #pages: PicturePage[] = [];
   readonly #handedOver = new Set<Region>();
   readonly #places = new Set<string>();
+  /** The first page with a picture in each place, including icons and backgrounds. */
+  readonly #firstPages = new Map<string, PageRef>();
   readonly #decodedIds = new Set<number>();
   #storedIds: ReadonlySet<number> | undefined;
   #hasSkippedPages = false;
@@ -127,20 +156,21 @@ export class PdfPictures {
       .filter((region) => (characters === 0 || mayHavePrint(region)) && !isUnderText(region));
     const figures = this.#context.hasOcr
       ? this.#selectFigures([...found, ...findSmallRegions(skipped, runs, clip, matrix)], regions)
-      : [];
-    if (regions.length + figures.length === 0) return;
-    if (characters === 0) this.#filledPages += 1;
+      : found.slice(LARGEST_REGIONS).filter((region) => mayHavePrint(region) && mayBeScreenshot(region));
     const largePictures = skipped.filter((box) => area(box) >= SCREENSHOT_MIN * area(clip)).length;
     const pixelsMax = Math.max(
       PICTURE_PIXELS_MIN,
       PAGE_PIXELS_MAX / 2 ** Math.ceil(Math.log2(largePictures || 1)),
     );
+    const pageRef = { number: page.pageNumber, pixelsMax };
+    for (const place of skipped.slice(0, REGIONS_MAX).map(toPlace))
+      if (!this.#firstPages.has(place)) this.#firstPages.set(place, pageRef);
+    if (regions.length + figures.length === 0) return;
+    if (characters === 0) this.#filledPages += 1;
     const knownPlaces = this.#places.size;
-    for (const { box } of [...regions, ...figures])
-      this.#places.add(Object.values(box).map(Math.round).join());
+    for (const { box } of [...regions, ...figures]) this.#places.add(toPlace(box));
     this.#pages.push({
-      number: page.pageNumber,
-      pixelsMax,
+      ...pageRef,
       characters,
       hasTitle,
       regions,
@@ -183,12 +213,16 @@ export class PdfPictures {
     await this.#decodePages(pages.filter(mayHaveScan), open, deadlineMs);
     const remaining = pages.filter((page) => page.print.size === 0);
     if (this.#context.hasOcr) await this.#decodeFigures(remaining, open, deadlineMs);
-    else
+    else {
       await this.#decodePages(
         remaining.filter((page) => !mayHaveScan(page)),
         open,
-        this.#isReport ? Math.min(deadlineMs, this.#usedMs() + FIGURES_MS_MAX) : deadlineMs,
+        this.#isReport ? Math.min(deadlineMs, this.#usedMs() + LOGOS_MS_MAX) : deadlineMs,
       );
+      if (!this.#context.isPreview) await this.#decodeScreenshots(remaining, open);
+    }
+    if (this.#hasSkippedPages && !this.#context.isPreview && !this.#hasDecodedAll())
+      this.#context.reportUnreadable('no-text');
     for (const page of pages) {
       const scans = page.regions.filter((region) => isScan(region, page, this.#isReport));
       if (scans.some((region) => !this.#handedOver.has(region)) || this.#mayHideScreenshot(page))
@@ -205,16 +239,43 @@ export class PdfPictures {
     open: PdfOpener,
     deadlineMs: number,
   ): Promise<void> {
-    const pages = remaining.filter(
-      ({ regions }) => !regions.some((region) => mayBeScan(region, this.#isReport)),
-    );
+    const pages = remaining.filter((page) => this.#hasOnlyFigures(page));
     const withNewPlace = pages.filter((page) => page.hasNewPlace);
     const others = pages.filter((page) => !page.hasNewPlace);
-    await this.#decodePages(withNewPlace, open, FILE_MS_MAX_WITH_OCR);
+    await this.#decodePages(withNewPlace, open, FIGURES_END_MS);
     const isSettled = (page: PicturePage): boolean =>
       this.#usedMs() >= deadlineMs && this.#isRepetition(page);
-    await this.#decodePages(others, open, FILE_MS_MAX_WITH_OCR, isSettled);
-    if (this.#hasSkippedPages && !this.#hasDecodedAll()) this.#context.reportUnreadable('no-text');
+    await this.#decodePages(others, open, FIGURES_END_MS, isSettled);
+  }
+
+  /** Without OCR, goes on with the pages that would otherwise make the file unreadable. New places come first. */
+  async #decodeScreenshots(remaining: readonly PicturePage[], open: PdfOpener): Promise<void> {
+    const pages = remaining.filter((page) => page.print.size === 0 && this.#hasOnlyFigures(page));
+    const withNewPlace = pages.filter((page) => page.hasNewPlace);
+    const others = pages.filter((page) => !page.hasNewPlace);
+    const isSettled = (page: PicturePage): boolean => !this.#mayHideScreenshot(page);
+    await this.#decodePages(withNewPlace, open, FIGURES_END_MS, isSettled);
+    if (this.#hasSkippedPages) await this.#identifyLogos(open);
+    await this.#decodePages(others, open, FIGURES_END_MS, isSettled);
+  }
+
+  /** Finds out which of the stored pictures are logos and backgrounds, which need no judgement without OCR. */
+  async #identifyLogos(open: PdfOpener): Promise<void> {
+    const deadlineMs = this.#usedMs() + LOGOS_MS_MAX;
+    const isWanted = (): boolean => this.#usedMs() < deadlineMs && !this.#hasDecodedAll();
+    const unjudged = new Set(this.#pages.filter((page) => !this.#isJudged(page)).map(({ number }) => number));
+    const pages = [...new Set(this.#firstPages.values())].filter(({ number }) => !unjudged.has(number));
+    await visitPages(pages, open, isWanted, async (proxy) =>
+      this.#recordDecoded(proxy, await readDrawing(proxy)),
+    );
+  }
+
+  async #recordDecoded(proxy: PDFPageProxy, drawing: Drawing): Promise<void> {
+    for (const id of await listPaintedIds(proxy, drawing)) this.#decodedIds.add(id);
+  }
+
+  #hasOnlyFigures({ regions }: PicturePage): boolean {
+    return !regions.some((region) => mayBeScan(region, this.#isReport));
   }
 
   #hasDecodedAll(): boolean {
@@ -227,14 +288,19 @@ export class PdfPictures {
     return !page.hasNewPlace && this.#hasDecodedAll();
   }
 
-  /** With OCR, and in a short document, a picture that was not decoded is not assumed to be harmless. */
+  /** A picture that was not decoded is not assumed to be harmless. */
   #mayHideScreenshot(page: PicturePage): boolean {
-    if (this.#context.hasOcr) return !isExamined(page) && !this.#isRepetition(page);
-    if (this.#isReport || this.#context.isPreview) return false;
-    return page.regions.some(
+    if (this.#context.isPreview || this.#isJudged(page)) return false;
+    return !((this.#context.hasOcr || this.#isReport) && this.#isRepetition(page));
+  }
+
+  /** Whether every picture whose pixels matter was decoded. */
+  #isJudged(page: PicturePage): boolean {
+    if (this.#context.hasOcr) return isExamined(page);
+    return ![...page.regions, ...page.figures].some(
       (region) =>
         !page.print.has(region) &&
-        !region.isAtEdge &&
+        (this.#isReport ? mayBeScreenshot(region) : !region.isAtEdge) &&
         region.characters < SCAN_CHARACTERS &&
         !isCertainScan(region),
     );
@@ -250,13 +316,7 @@ export class PdfPictures {
       this.#usedMs() < deadlineMs &&
       !isSettled(page) &&
       [...page.regions, ...page.figures].some((region) => this.#needsPixels(region, page));
-    for (const [pixelsMax, group] of Map.groupBy(pages, (page) => page.pixelsMax)) {
-      if (!group.some(isWanted)) continue;
-      await open(pixelsMax, async (pdf) => {
-        for (const page of group)
-          if (isWanted(page)) await this.#decodePage(await pdf.getPage(page.number), page);
-      });
-    }
+    await visitPages(pages, open, isWanted, (proxy, page) => this.#decodePage(proxy, page));
   }
 
   async #decodePage(proxy: PDFPageProxy, page: PicturePage): Promise<void> {
@@ -277,9 +337,7 @@ export class PdfPictures {
       );
       if (this.#handOver(region, page, raster)) handedOver.push(region);
     }
-    if (this.#context.hasOcr && isExamined(page))
-      for (const id of await listPaintedIds(proxy, drawing)) this.#decodedIds.add(id);
-    proxy.cleanup();
+    if (this.#isJudged(page)) await this.#recordDecoded(proxy, drawing);
   }
 
   #needsPixels(region: Region, page: PicturePage): boolean {

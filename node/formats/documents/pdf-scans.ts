@@ -80,6 +80,10 @@ export function isScreenshot(region: Region, page: PageFacts): boolean {
   return print >= SHEET_PRINT_MIN && print * region.share >= SCREENSHOT_PRINT_MIN;
 }
 
+/** Whether its place and size allow `isScreenshot`. */
+export const mayBeScreenshot = ({ isAtEdge, share }: Region): boolean =>
+  !isAtEdge && share >= SCREENSHOT_PRINT_MIN;
+
 /** A report has charts and diagrams with print, so there only a picture that is mostly print counts. */
 export const isDensePrint = (region: Region, page: PageFacts): boolean =>
   (page.print.get(region)?.share ?? 0) >= DENSE_PRINT_MIN;

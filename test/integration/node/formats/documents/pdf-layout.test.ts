@@ -191,11 +191,34 @@ describe('pictures', () => {
     assert.deepEqual(await collect(pdf, false), []);
   });
 
-  it('reports figures for which there was no time, but only with OCR', async (t) => {
+  it('reports figures for which there was no time', async (t) => {
     t.mock.method(process, 'cpuUsage', () => ({ user: 15_000_000, system: 0 }));
     assert.deepEqual(await collect(load('rows-in-report')), ['no-text']);
-    assert.deepEqual(await collect(load('rows-in-report'), false), []);
+    assert.deepEqual(await collect(load('rows-in-report'), false), ['no-text']);
   });
+
+  for (const [name, usedMs, expected] of [
+    ['jpeg-screenshot-in-report', 9_000, ['illustration']],
+    ['jpeg-screenshot-in-report', 15_000, ['no-text']],
+    ['emblem-in-report', 9_000, []],
+    ['long-report', 15_000, []],
+    ['long-report-on-stationery', 15_000, []],
+    ['screenshot-in-long-report', 9_000, ['no-text']],
+  ] as const)
+    it(`misses no screenshot and accepts logos without OCR: ${name} after ${usedMs} ms`, async (t) => {
+      let calls = 0;
+      t.mock.method(process, 'cpuUsage', () => ({ user: ++calls > 3 ? usedMs * 1000 : 0, system: 0 }));
+      assert.deepEqual(await collect(load(name), false), expected);
+    });
+
+  it('reports a screenshot in a report that cannot be decoded, also without OCR', async () => {
+    const pdf = load('jpeg-screenshot-in-report');
+    const start = pdf.indexOf('\xff\xd8\xff', 0, 'latin1');
+    assert.deepEqual(await collect(pdf.fill(0, start, start + 600), false), ['no-text']);
+  });
+
+  it('finds a screenshot among many larger pictures without OCR', async () =>
+    assert.deepEqual(await collect(load('screenshot-after-photos'), false), ['illustration']));
 
   it('reads each crop of a picture, even when time is short', async (t) => {
     assert.deepEqual(await collect(load('two-crops')), ['figure', 'figure']);

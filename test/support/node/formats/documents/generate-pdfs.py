@@ -182,3 +182,11 @@ write('figures-in-report', *[[*prose(20), picture(scan.crop((60, 250 + n, 460, 3
 write('jpeg-in-report', *[prose(20)] * 8, [*prose(12, 780), picture('screenshot.jpg', 60, 400, 160, 40)])
 write('long-report', *[[logo, *prose(40)]] * 9)
 write('rows-in-long-report', *[[logo, *prose(40)]] * 8, [logo, *prose(40), picture(rows, 60, 60, 144, 52)])
+icon = picture(photo.resize((60, 60)), 500, 780, 40, 40)
+stationery = [[picture(letterhead), icon, *prose(40)]] * 9
+write('long-report-on-stationery', *stationery)
+write('screenshot-in-long-report', *stationery, [*prose(40), picture('screenshot.jpg', 60, 140, 400, 100)])
+write('emblem-in-report', *[[*prose(8), picture(photo, 200, 300, 150, 150)]] * 9)
+write('jpeg-screenshot-in-report', *[prose(8)] * 8, [*prose(8), picture('screenshot.jpg', 60, 400, 400, 100)])
+thumbnails = [picture(photo.resize((60, 60)), 20 + 140 * (n % 4), 200 + 120 * (n // 4), 125, 105) for n in range(16)]
+write('screenshot-after-photos', [*prose(8, 810), *thumbnails, picture(scan.crop((60, 250, 560, 400)), 60, 125, 210, 60)])
