@@ -48,6 +48,10 @@ export const REMOVAL_KINDS: readonly string[] = [
   'HeldMailReturned',
 ] satisfies MessageAction['type'][];
 
+/** Whether the action may concern more recipients than it names. */
+export const mayOmitRecipients = ({ recipients }: MessageAction): boolean =>
+  recipients.length >= RECIPIENTS_MAX;
+
 /** The actions that can put messages on hold or release them. */
 export const HOLD_KINDS: readonly string[] = [
   'QueuedMailStopped',

@@ -83,6 +83,8 @@ export async function handoverPair(firstSettings = {}) {
     );
   };
 
+  const copied = () => eventually(() => isCopied().catch(() => false), 'not copied');
+
   const pair = {
     cluster,
     deferred,
@@ -90,6 +92,7 @@ export async function handoverPair(firstSettings = {}) {
     mails,
     eventually,
     synchronise,
+    copied,
     change,
     template: async (name: string) =>
       parse((await succeeds(cli(cluster.first.settingsFile, 'policy', 'template', name))).out),
@@ -140,7 +143,7 @@ export async function handoverPair(firstSettings = {}) {
     },
     /** Starts it again once the other gateway has taken over. Its etcd keeps running. */
     async kill(gateway: Gateway) {
-      await eventually(() => isCopied().catch(() => false), 'not copied');
+      await copied();
       await killAll(gateway);
       const { layout } = cluster.gateways.find((other) => other !== gateway)!;
       const hasCopies = async () =>

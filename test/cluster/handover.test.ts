@@ -281,6 +281,43 @@ describe('a gateway that takes over', () => {
     await onlyMail(notified);
   });
 
+  it('does not deliver what was put on hold, deleted or bounced for a domain just before the crash', async () => {
+    const actions = ['stop', 'remove', 'giveBack'];
+    const toDomain = (action: string) => `${action.toLowerCase()}.example`;
+    const addresses = actions.map((action) => `early@${toDomain(action)}`);
+    const other = client('unaffected');
+    for (const address of [...addresses, other]) {
+      pair.deferred.add(address);
+      await pair.send(second, [address]);
+      await pair.eventually(() => queuedFor(second, address).length > 0, 'not deferred');
+    }
+    await pair.copied();
+    // From here on, the holder of the copies learns nothing from their owner.
+    process.kill(childrenOf(second.process().pid!).find(({ name }) => name === 'peer')!.pid, 'SIGSTOP');
+    await Promise.all(
+      actions.map((act) =>
+        second.admin.mutate('queue.applyToDomain', { act, domain: toDomain(act), reason: 'test' }),
+      ),
+    );
+    await pair.kill(second);
+    await pair.processed();
+    pair.deferred.clear();
+
+    await onlyMail(other);
+    for (const address of addresses) {
+      assert.deepEqual(pair.mails(address), []);
+      assert.deepEqual(
+        queuedFor(first, address).map(({ held }) => held),
+        [true],
+        address,
+      );
+    }
+    await pair.change('queue.applyToDomain', { act: 'resume', domain: toDomain('stop') });
+    await onlyMail(addresses[0]!);
+    for (const address of addresses.slice(1))
+      await queueCommand(first, 'delete', queuedFor(first, address)[0]!);
+  });
+
   it('counts the queue lifetime from the end of the quarantine', async () => {
     const address = client('waits-long');
     pair.deferred.add(address);

@@ -110,6 +110,7 @@ import { retryUntilOffline } from './requests/await-offline.ts';
 import { pruneConversationsJob } from './requests/conversations.ts';
 import { createPastStateLoader } from './requests/past-state.ts';
 import { ReplyOrder } from './requests/reply-order.ts';
+import { findStoppedEntries } from './requests/stopped-entries.ts';
 import { useSmallPools } from './small-pools.ts';
 import { createSmsSender } from './sms/sms.ts';
 import { storeNumber } from './sms/store-number.ts';
@@ -369,6 +370,7 @@ function buildRequestHandler(deps: Deps, shutdown: ShutdownStack): CallMain {
     mailbox: retryUntilOffline(deps, createMailboxHandler(deps)),
     recall: createRecallHandler({ ...deps, write: createSystemMailWriter(deps) }),
     findRecalledRecipients: (message) => findRecalledRecipients(deps, message),
+    findStoppedEntries: (request) => findStoppedEntries(deps.ledger, request),
     phoneNumber: (request) => storeNumber(deps, request),
     uploadLinks: (request) => issueUploadLinks(linkPorts, request),
     importFoundKeys: createFoundKeyImporter(deps),

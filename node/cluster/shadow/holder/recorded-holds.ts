@@ -2,11 +2,8 @@
  * Reads which parts of a message operators have put on hold. The owner reports a hold to the holder of the copy only
  * after some seconds, and may fail before that.
  */
-import { getDomain } from '#domain/formats/address/address.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
-  type DomainQueueActed,
-  domainQueueStream,
   HOLD_KINDS,
   type MessageAction,
   messageActionsDecider,
@@ -15,8 +12,10 @@ import {
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { unprocessedQueueId } from '#node/storage/spool/spool-id.ts';
 import { isMessagePart } from '../owner/operator-actions.ts';
+import { loadDomainActions } from './domain-actions.ts';
 
 type Ledger = Pick<LedgerPort, 'readStream'>;
+type Part = Pick<MessageAction, 'part' | 'recipients'>;
 
 /** Returns queue ids and recipients, as in an `onHoldMarker`. */
 export async function loadRecordedHolds(ledger: Ledger, spoolId: string): Promise<string[]> {
@@ -37,7 +36,7 @@ export async function loadRecordedHolds(ledger: Ledger, spoolId: string): Promis
 }
 
 /** A part gets another id when it moves to the quarantine, or when another gateway splits it differently. */
-const isSamePart = (a: MessageAction, b: MessageAction): boolean =>
+export const isSamePart = (a: Part, b: Part): boolean =>
   a.part === b.part || !new Set(a.recipients).isDisjointFrom(new Set(b.recipients));
 
 async function wasDomainResumed(
@@ -45,19 +44,10 @@ async function wasDomainResumed(
   recipients: readonly string[],
   after: bigint,
 ): Promise<boolean> {
-  for (const pattern of new Set(recipients.flatMap(listDomainPatterns))) {
-    const events = await ledger.readStream(domainQueueStream(pattern));
-    const last = events
-      .filter(({ position }) => position > after)
-      .map((event) => decodeEvent<DomainQueueActed>(messageActionsDecider, event))
-      .findLast(({ act }) => act === 'stop' || act === 'resume');
-    if (last?.act === 'resume') return true;
-  }
-  return false;
-}
-
-/** `a.example`, `.a.example` and `.example`. */
-function listDomainPatterns(address: string): string[] {
-  const labels = getDomain(address).toLowerCase().split('.');
-  return [labels.join('.'), ...labels.map((_, index) => `.${labels.slice(index).join('.')}`)];
+  const actions = await loadDomainActions(ledger, recipients);
+  const byDomain = Map.groupBy(actions, ({ domain }) => domain);
+  return [...byDomain.values()].some((group) => {
+    const last = group.findLast(({ act }) => act === 'stop' || act === 'resume');
+    return last?.act === 'resume' && last.position > after;
+  });
 }

@@ -57,7 +57,7 @@ import { passUnchanged } from './enqueue/pass-through.ts';
 import { writeToQuarantine } from './enqueue/quarantine.ts';
 import { reconstructDecisions } from './handover/at-acceptance.ts';
 import { describeOutcome, filterUnfinishedOutcomes, type Outcome, type Run } from './handover/outcome.ts';
-import { withRestoredHolds } from './handover/queue-holds.ts';
+import { withRecordedHolds, withRestoredHolds } from './handover/queue-holds.ts';
 import { queueUnsentNotices } from './handover/queue-notices.ts';
 import { restoreProofRequests } from './handover/restore-proofs.ts';
 import { createResumePorts, listReaderAddresses, resumeRun } from './handover/resume.ts';
@@ -128,6 +128,8 @@ export function createPipeline(settings: PipelineSettings, callMain: CallMain, m
     queue ??= createSigningQueue(writer, authentication);
     const priorProgress = readPriorProgress(settings.layout, job.spoolId);
     const progressEntries = priorProgress?.sentIds ?? NONE_SENT;
+    const withHolds = (target: OutgoingQueue): OutgoingQueue =>
+      priorProgress ? withRecordedHolds(target, job.spoolId, callMain) : target;
     const scratches: SealedScratch[] = [];
     const ports: PipelinePorts = {
       settings,
@@ -135,7 +137,7 @@ export function createPipeline(settings: PipelineSettings, callMain: CallMain, m
       keys,
       pdfKeys,
       makePdf,
-      queue: withRestoredHolds(queue, progressEntries),
+      queue: withRestoredHolds(withHolds(queue), progressEntries),
       progressEntries,
       scratches,
     };
@@ -144,7 +146,8 @@ export function createPipeline(settings: PipelineSettings, callMain: CallMain, m
       const context = { job, isAdopted: priorProgress !== null, ports, requestFacts, authentication };
       const header = withDelayNotified(withRequeueTime(file.header), job, priorProgress);
       const message = { header, octets: file.octets };
-      if (message.header.isSystemMail) return await queueSystemMail(message, priorProgress, writer, settings);
+      if (message.header.isSystemMail)
+        return await queueSystemMail(message, priorProgress, withHolds(writer), settings);
       const result = priorProgress
         ? await processAdopted(message, priorProgress, context)
         : await processMessage(message, context);
@@ -177,7 +180,7 @@ const withoutDecision = (report: MessageReport): PipelineResult => ({ report, re
 async function queueSystemMail(
   message: ReceivedMessage,
   progress: PriorProgress | null,
-  queue: QueueWriter,
+  queue: OutgoingQueue,
   { layout }: PipelineSettings,
 ): Promise<PipelineResult> {
   const { entries, toBounce } = listUnsentSystemMail(message, progress, Date.now());

@@ -101,6 +101,8 @@ export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'm
     message: Request<MainPort['findRecalledRecipients']>,
   ) => Promise<readonly string[]>;
   /** Absent in a dry run. */
+  readonly findStoppedEntries?: Handlers<MainPort>['findStoppedEntries'];
+  /** Absent in a dry run. */
   readonly uploadLinks?: Handlers<MainPort>['uploadLinks'];
   readonly search: Omit<PartnerKeySearch, 'hasNewKeys' | 'refresh'>;
   /** Resolves when the read models include the keys. */
@@ -206,6 +208,7 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
       return null;
     },
     findRecalledRecipients: (params) => ports.findRecalledRecipients(params),
+    findStoppedEntries: async (params) => (await ports.findStoppedEntries?.(params)) ?? [],
     uploadLinks: async (params) => (await ports.uploadLinks?.(params)) ?? new Map(),
     contentDrafts: async (params) => listContentDrafts(ports.models.policy, params),
     takeAlertQuota: async (request) => checkAlertQuota(request),

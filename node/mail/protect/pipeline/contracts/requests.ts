@@ -344,6 +344,11 @@ export interface MainPort {
   recall(request: RecallRequest): RecallResponse;
   /** The recipients for whom the sender recalled the message while it was in the quarantine. */
   findRecalledRecipients(request: { spoolId: string; recipients: readonly string[] }): readonly string[];
+  /** The ids of those queue entries of an adopted message that must be put on hold although no hold names them. */
+  findStoppedEntries(request: {
+    spoolId: string;
+    entries: readonly { queueId: string; kind: string; recipients: readonly string[]; createdAtMs: number }[];
+  }): readonly string[];
   /** Creates a link for each recipient, notifies the sender, and returns the text to add to each copy. */
   uploadLinks(request: UploadLinksRequest): ReadonlyMap<string, BodyNotice>;
   /** The drafts with conditions on content that may apply to an organisation. `ruleSet` is left out for the cached ones. */

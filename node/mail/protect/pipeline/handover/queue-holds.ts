@@ -4,6 +4,7 @@ import { extractOnHoldParts, parseBouncedQueueId } from '#node/cluster/shadow/pr
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { OutgoingQueue } from '../contracts/ports.ts';
+import type { CallMain } from '../contracts/requests.ts';
 
 /** The part of a queue id that stays the same when some of the entry's recipients are finished. */
 const queueIdGroup = (queueId: string): string => queueId.slice(0, queueId.lastIndexOf('.'));
@@ -35,4 +36,24 @@ export function withRestoredHolds(queue: OutgoingQueue, progressEntries: Readonl
     ...(copy.followedBy && { followedBy: copy.followedBy.map(withHolds) }),
   });
   return { write: (copies) => queue.write(copies.map(withHolds)) };
+}
+
+/** Adds the holds that only the event log shows, such as one for a whole domain. */
+export function withRecordedHolds(queue: OutgoingQueue, spoolId: string, callMain: CallMain): OutgoingQueue {
+  return {
+    async write(copies) {
+      const entries = copies.map(({ header: { queueId, kind, envelope, createdAtMs } }) => ({
+        queueId,
+        kind,
+        recipients: envelope.recipients.map(({ address }) => address),
+        createdAtMs,
+      }));
+      const stoppedIds = new Set(await callMain('findStoppedEntries', { spoolId, entries }));
+      await queue.write(
+        copies.map((copy) =>
+          stoppedIds.has(copy.header.queueId) ? { ...copy, header: { ...copy.header, onHold: true } } : copy,
+        ),
+      );
+    },
+  };
 }
