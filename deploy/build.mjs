@@ -67,7 +67,9 @@ const asciiComments = {
     code.replace(/^\s*\/\*!.*\*\/$/gm, (line) => line.normalize('NFD').replace(/\p{Mark}/gu, '')),
 };
 
-const PART_CHARS = 200_000;
+/** Each file that is read at the same time also leaves memory behind, so a large program has larger parts. */
+const PART_CHARS = { small: 200_000, large: 500_000 };
+const LARGE_PROGRAM_CHARS = 2_000_000;
 
 /** The modules that importing `root` evaluates, in that order, except for those in `visited`. */
 function listStaticImports(root, graph, visited) {
@@ -88,12 +90,16 @@ function divideIntoParts(program, graph) {
   const runner = listStaticImports(program, graph, visited).slice(0, -1);
   const [start] = graph.getModuleInfo(program).dynamicallyImportedIds;
   const parts = new Map(runner.map((id) => [id, 'runner']));
+  const modules = start ? listStaticImports(start, graph, visited) : [];
+  const countChars = (id) => graph.getModuleInfo(id)?.code?.length ?? 0;
+  const totalChars = modules.reduce((sum, id) => sum + countChars(id), 0);
+  const partChars = totalChars > LARGE_PROGRAM_CHARS ? PART_CHARS.large : PART_CHARS.small;
   let part = 1;
   let chars = 0;
-  for (const id of start ? listStaticImports(start, graph, visited) : []) {
+  for (const id of modules) {
     parts.set(id, `part${part}`);
-    chars += graph.getModuleInfo(id)?.code?.length ?? 0;
-    if (chars < PART_CHARS || !id.endsWith('.ts')) continue;
+    chars += countChars(id);
+    if (chars < partChars || !id.endsWith('.ts')) continue;
     part += 1;
     chars = 0;
   }
@@ -157,6 +163,8 @@ async function build(input, entryFileNames) {
     preserveEntrySignatures: 'allow-extension',
     external: [...externalPackages, /^\.\/[\w-]+-program-[\w-]+\.js$/],
     makeAbsoluteExternalsRelative: false,
+    // `@fastify/static` always loads it, but calls it only to add a route for each file, which `serveAdminUi` turns off.
+    resolve: { alias: { glob: false } },
     checks: { pluginTimings: false, ineffectiveDynamicImport: false },
     // Our modules are imported for their exports, never for an effect.
     treeshake: {
@@ -175,6 +183,12 @@ async function build(input, entryFileNames) {
     chunkFileNames: '[name]-[hash].js',
     // V8 keeps the source of every file in memory, at two bytes per character if any character is outside Latin-1.
     charset: 'ascii',
+    // Shortening the names of local variables saves a sixth of it. Stack traces keep their function names and lines.
+    minify: {
+      mangle: { toplevel: false, keepNames: true },
+      compress: false,
+      codegen: { removeWhitespace: false },
+    },
     comments: { legal: true, annotation: false, jsdoc: false },
   });
   await bundle.close();

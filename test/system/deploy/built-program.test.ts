@@ -7,14 +7,14 @@ import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 
 /** The processes that always run. A megabyte of code takes about five in an idle process, so load new features lazily. */
 const KILOBYTES_MAX: Readonly<Record<string, number>> = {
-  ledger: 560,
-  keys: 660,
-  receive: 1050,
-  protect: 2900,
-  send: 1100,
-  fetch: 480,
-  validate: 580,
-  web: 6100,
+  ledger: 480,
+  keys: 570,
+  receive: 900,
+  protect: 2500,
+  send: 950,
+  fetch: 410,
+  validate: 500,
+  web: 5200,
 };
 const NAMES = Object.keys(KILOBYTES_MAX);
 
@@ -86,6 +86,12 @@ describe('a process of the built program', () => {
     assert.ok(!hasModule('web', 'node_modules/ajv/'));
   });
 
+  it('keeps the names of inner functions for stack traces', () => {
+    assert.ok(
+      chunksOf(loadedBy('web')).some((file) => /^\t+async function countRecords\(/m.test(read(file))),
+    );
+  });
+
   it('starts with no more code than its budget', () => {
     const sizes = NAMES.map((name) => ({ name, kilobytes: Math.round(kilobytesOf(loadedBy(name))) }));
     assert.deepEqual(
@@ -140,7 +146,7 @@ describe('a process of the built program', () => {
 });
 
 describe('a command of the built program', () => {
-  const runner = lazyImport(COMMAND_LINE, '\\{ runCommand \\}');
+  const runner = lazyImport(COMMAND_LINE, '\\{ runCommand: \\w+ \\}');
   const topics = [...TOPICS.keys()].map((topic) => {
     const commands = lazyImport(COMMAND_LINE, `\\s"?${topic}"?: \\{\\s+summary:`);
     return { topic, loaded: importsOf(MAIN, COMMAND_LINE, runner, commands) };
