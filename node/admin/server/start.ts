@@ -115,7 +115,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   };
   const reader = shutdown.add(createRecordReader(layout));
   const isInternal = (address: string): boolean => models.users.findDomain(address) !== null;
-  const timeZone = resolveTimeZone(settings);
+  const getTimeZone = (): string => resolveTimeZone(settings);
   const gateways = shutdown.add(createOtherGateways(cluster, peerProxy));
   const history = openHistory({ ...deps, gateways, peerProxy });
   const traces = shutdown.add(
@@ -129,7 +129,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     ),
   );
   const reportCounters = shutdown.add(
-    await openReportTally(layout, log, { isInternal, timeZone, isDemo: settings.tryOut }),
+    await openReportTally(layout, log, { isInternal, getTimeZone, isDemo: settings.tryOut }),
   );
   const localReports = createLocalReports(reportCounters, (address) =>
     models.users.findOrganisation(address),

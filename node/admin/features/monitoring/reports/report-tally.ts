@@ -80,8 +80,11 @@ interface Progress extends Coverage {
 
 interface TallyOptions {
   readonly isInternal: IsInternalAddress;
-  /** After a change, messages that have been counted stay in their month. */
-  readonly timeZone: string;
+  /**
+   * Called only for a message, because the first use of a time zone loads 5 MB of locale data. After a change, messages
+   * that have been counted stay in their month.
+   */
+  readonly getTimeZone: () => string;
   readonly isDemo?: boolean;
 }
 
@@ -98,7 +101,7 @@ const parseChunks = (
 export type ReportTally = Awaited<ReturnType<typeof openReportTally>>;
 
 export async function openReportTally(layout: Layout, log: Log, options: TallyOptions) {
-  const { isInternal, timeZone, isDemo = false } = options;
+  const { isInternal, getTimeZone, isDemo = false } = options;
   const database = await openHistoryDatabase<unknown>(layout.reportCounts, { valueEncoding: 'json' });
   const readProgress = async (store: Store) => (await store.get('progress')) as Progress;
   await database.use(async (store) => {
@@ -126,7 +129,7 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
     const writes = messages.map(([key, messageRecords], i): [string, unknown] => {
       const before = { ...EMPTY_COUNTED_MESSAGE, ...stored[i] };
       const after = messageRecords.reduce(
-        (message, record) => applyTraceRecord(message, record, isInternal, timeZone),
+        (message, record) => applyTraceRecord(message, record, isInternal, getTimeZone()),
         before,
       );
       for (const entry of toReportEntries(before)) changes.add(entry, -1);

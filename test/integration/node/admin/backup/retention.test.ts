@@ -85,7 +85,7 @@ const filesWith = (text: string, root = layout.root): string[] =>
 
 async function openGateway(folders = layout) {
   const traces = await openLocalTraces(folders, log, {} as never, isInternal);
-  const tally = await openReportTally(folders, log, { isInternal, timeZone: 'UTC' });
+  const tally = await openReportTally(folders, log, { isInternal, getTimeZone: () => 'UTC' });
   const alertMonitor = createAlertMonitor({
     ...stage.parts,
     layout: folders,

@@ -119,7 +119,8 @@ async function stage(t: TestContext) {
     const own = dataLayout(join(layout.root, name));
     mkdirSync(own.trace, { recursive: true });
     const isInternal = (address: string): boolean => models.users.findDomain(address) !== null;
-    const open = (isDemo = false) => openReportTally(own, log, { isInternal, timeZone: ZONE, isDemo });
+    const open = (isDemo = false) =>
+      openReportTally(own, log, { isInternal, getTimeZone: () => ZONE, isDemo });
     let tally = await open();
     const file = (journal: string): string => join(own.trace, `${journal}.jsonl`);
     return {

@@ -108,7 +108,7 @@ async function start(node: string, { site = '', folder = node } = {}) {
     history.findOwner,
     history.noteTracesExpired,
   );
-  const tally = await openReportTally(layout, deps.log, { isInternal, timeZone: 'UTC' });
+  const tally = await openReportTally(layout, deps.log, { isInternal, getTimeZone: () => 'UTC' });
   const removal = {
     ...deps,
     traces,
