@@ -30,8 +30,8 @@ export function heapOptions(name: ProcessName): string[] {
   ];
 }
 
-/** These handle no messages, so they can use slower allocator settings that save 15 MB when idle. */
-const NON_MAIL_PROCESSES: readonly ProcessName[] = ['web', 'fetch', 'validate'];
+/** These handle no messages, so they can use slower allocator settings that save 20 MB when idle. */
+const NON_MAIL_PROCESSES: readonly ProcessName[] = ['web', 'ledger', 'fetch', 'validate'];
 
 /** These allocate and free a 64 KB block for every step of a large message. */
 const MAIL_PROCESSES: readonly ProcessName[] = ['receive', 'protect', 'send'];
@@ -44,7 +44,10 @@ const MAIL_PROCESSES: readonly ProcessName[] = ['receive', 'protect', 'send'];
 export function mallocOptions(name: ProcessName): NodeJS.ProcessEnv {
   if (MAIL_PROCESSES.includes(name))
     return { MALLOC_MMAP_THRESHOLD_: `${256 * 1024}`, MALLOC_TRIM_THRESHOLD_: `${16 * 1024 * 1024}` };
-  return NON_MAIL_PROCESSES.includes(name) ? { MALLOC_MMAP_THRESHOLD_: `${30 * 1024}` } : {};
+  // Without padding, the heap has no spare room that a block above the threshold would be taken from first.
+  return NON_MAIL_PROCESSES.includes(name)
+    ? { MALLOC_MMAP_THRESHOLD_: `${30 * 1024}`, MALLOC_TOP_PAD_: '0' }
+    : {};
 }
 
 /**
@@ -70,6 +73,7 @@ export function processEnvironment(
     MALLOC_ARENA_MAX: process.env.MALLOC_ARENA_MAX ?? (NON_MAIL_PROCESSES.includes(name) ? '1' : '2'),
     MALLOC_MMAP_THRESHOLD_: process.env.MALLOC_MMAP_THRESHOLD_ ?? malloc.MALLOC_MMAP_THRESHOLD_,
     MALLOC_TRIM_THRESHOLD_: process.env.MALLOC_TRIM_THRESHOLD_ ?? malloc.MALLOC_TRIM_THRESHOLD_,
+    MALLOC_TOP_PAD_: process.env.MALLOC_TOP_PAD_ ?? malloc.MALLOC_TOP_PAD_,
     NODE_NO_WARNINGS: '1',
   };
 }
