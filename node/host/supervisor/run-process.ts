@@ -12,6 +12,7 @@ import { followTlsRoots } from '#node/platform/levels/tls-roots.ts';
 import { releaseMemoryWhenIdle, STARTUP_CHECK_INTERVALS_MS } from '#node/platform/runtime/idle-memory.ts';
 import { createProcessLog, writeLogLine } from '#node/platform/runtime/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
+import { shareSchemaTraits } from '#node/platform/runtime/schema-traits.ts';
 import { isOrphaned, isSupervised, STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
 import { claimProcess, DataFolderInUseError } from './claim-data-folder.ts';
 import { isLocked, readLockHolder } from './process-lock.ts';
@@ -73,6 +74,7 @@ function stopOnSignals(running: RunningProcess, context: ProcessContext): () => 
 
 export function defineProgram(name: ProcessName, load: LoadProcess): Program {
   return async (args) => {
+    shareSchemaTraits();
     const link = await connectToSupervisor();
     await startProcess(name, args, load, link).catch((error) => exitOnError(error, link));
   };
@@ -137,6 +139,7 @@ async function exitIfDemoRunsWebmail({ settings, layout }: ProcessContext): Prom
 }
 
 export async function runSupervisor(args: string[]): Promise<void> {
+  shareSchemaTraits();
   const read = await createSettingsReader('start', args);
   const context = createContext('start', read());
   if (isWebmailOnly(context.layout)) {

@@ -117,13 +117,21 @@ const withPastView = t.middleware(async ({ ctx, meta, next }) => {
   );
 });
 
+/** By maximum length. Each schema takes several kilobytes, and hundreds of fields have one. */
+const singleLineStrings = new Map<number, z.ZodString>();
+
 /** Text that ends up in an event or a header: one line, without control characters. */
-export const singleLineString = (max: number) =>
-  z
-    .string()
-    .trim()
-    .max(max)
-    .regex(/^[^\p{Cc}\u2028\u2029]*$/u, FIELD_MESSAGES.line);
+export function singleLineString(max: number): z.ZodString {
+  const schema =
+    singleLineStrings.get(max) ??
+    z
+      .string()
+      .trim()
+      .max(max)
+      .regex(/^[^\p{Cc}\u2028\u2029]*$/u, FIELD_MESSAGES.line);
+  singleLineStrings.set(max, schema);
+  return schema;
+}
 
 const REASON_CHARS_MAX = 500; // A sentence for the auditor, not a report.
 const REASON_CHARS_MIN = 3;
