@@ -1,6 +1,15 @@
 /** History replication between admin servers in one process, with real stores and without a network. */
 import assert from 'node:assert/strict';
-import { appendFileSync, cpSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, it, type TestContext } from 'node:test';
 import { Lock } from '#domain/kernel/lock.ts';
@@ -32,6 +41,7 @@ import { listDecisionFolders } from '#node/storage/history/copy-layout.ts';
 import { beginHistoryAfterRestore } from '#node/storage/history/own-history.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import { filesContaining } from '#test/support/consensus/redactions.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 import { journals } from '#test/support/node/admin/server/trace-fixture.ts';
 
@@ -54,6 +64,11 @@ let isLost: (part: string) => boolean;
 
 beforeEach(async () => {
   stage = await realParts();
+  await until(
+    () => existsSync(stage.parts.layout.decisionsPublicKey),
+    30_000,
+    () => '`keys` has not published the key for decision records',
+  );
   [members, admitted, running, erasures, transferredBytes] = [new Map(), new Set(), new Map(), [], 0];
   isLost = () => false;
 });
