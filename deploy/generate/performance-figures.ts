@@ -194,7 +194,8 @@ function formatRate(scorecard: string, row: string, baseline?: string): string {
 }
 
 function formatHeadline(scorecard: string): string {
-  const [idle, loaded] = [IDLE_ROW, LOADED_ROW].map((row) => figuresAfter(scorecard, row)[0]);
+  const [idle] = figuresAfter(scorecard, IDLE_ROW);
+  const [loaded] = figuresAfter(scorecard, LOADED_ROW);
   return [
     '| Measure | Result |',
     '|---|---|',
