@@ -14,8 +14,11 @@ const INITIAL_DICTIONARY = Buffer.from(
   'latin1',
 );
 
-/** Throws TnefError on invalid input, or if the result would exceed `bytesMax`: the data can expand eightfold. */
-export function decompressRtf(octets: Buffer, bytesMax: number): Buffer {
+/**
+ * Throws TnefError on invalid input, or if the result would exceed `bytesMax`: the data can expand eightfold. With
+ * `onWrongChecksum`, a wrong checksum is only reported.
+ */
+export function decompressRtf(octets: Buffer, bytesMax: number, onWrongChecksum?: () => void): Buffer {
   const cursor = new ByteCursor(octets);
   cursor.u32(); // The compressed size, which programs calculate inconsistently.
   const rawBytes = cursor.u32();
@@ -25,7 +28,10 @@ export function decompressRtf(octets: Buffer, bytesMax: number): Buffer {
   if (rawBytes > bytesMax) throw new TnefError('its message body is too large');
   if (kind === UNCOMPRESSED) return body.subarray(0, rawBytes);
   if (kind !== COMPRESSED) throw new TnefError('its message body uses an unknown compression format');
-  if (crc32(body) !== checksum) throw new TnefError('its message body is corrupt');
+  if (crc32(body) !== checksum) {
+    if (!onWrongChecksum) throw new TnefError('its message body is corrupt');
+    onWrongChecksum();
+  }
   return expand(body, rawBytes);
 }
 

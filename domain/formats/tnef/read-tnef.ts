@@ -89,8 +89,13 @@ export interface TnefBudget {
 
 export const createTnefBudget = (): TnefBudget => ({ rtfBytes: RTF_BYTES_MAX });
 
-/** Throws TnefError. */
-export function readTnef(octets: Buffer, budget: TnefBudget, depth = 0): OutlookMessage {
+/** Throws TnefError. With `onWrongChecksum`, an RTF body with a wrong checksum is reported, and read anyway. */
+export function readTnef(
+  octets: Buffer,
+  budget: TnefBudget,
+  onWrongChecksum?: () => void,
+  depth = 0,
+): OutlookMessage {
   if (!isTnef(octets)) throw new TnefError('it is not in TNEF format');
   if (depth > DEPTH_MAX) throw new TnefError('its embedded messages are nested too deeply');
   const cursor = new ByteCursor(octets.subarray(6));
@@ -128,12 +133,15 @@ export function readTnef(octets: Buffer, budget: TnefBudget, depth = 0): Outlook
     codePage,
     unconverted,
     budget,
+    onWrongChecksum,
   });
   return {
     messageClass: properties.text(PROPERTY.messageClass) || decodeAttribute(ATTRIBUTE.messageClass),
     subject: properties.text(PROPERTY.subject) || decodeAttribute(ATTRIBUTE.subject),
     ...body,
-    files: files.flatMap((raw) => toOutlookFiles(raw, { budget, depth, unconverted, objects })),
+    files: files.flatMap((raw) =>
+      toOutlookFiles(raw, { budget, onWrongChecksum, depth, unconverted, objects }),
+    ),
     recipients,
     properties,
     unconverted,
@@ -167,6 +175,7 @@ function applyAttachmentAttribute(
 
 interface ReadContext {
   readonly budget: TnefBudget;
+  readonly onWrongChecksum: (() => void) | undefined;
   readonly depth: number;
   readonly unconverted: string[];
   readonly objects: Buffer[];
@@ -174,14 +183,14 @@ interface ReadContext {
 
 function toOutlookFiles(
   { title, content, properties }: RawAttachment,
-  { budget, depth, unconverted, objects }: ReadContext,
+  { budget, onWrongChecksum, depth, unconverted, objects }: ReadContext,
 ): OutlookFile[] {
   const name =
     properties?.text(PROPERTY.attachLongName) || title || properties?.text(PROPERTY.attachName) || '';
   const contentId = (properties?.text(PROPERTY.attachContentId) ?? '').trim().replace(/^<|>$/g, '');
   const object = properties?.object(PROPERTY.attachContent) ?? null;
   if (object?.kind === MESSAGE_OBJECT) {
-    const message = readTnef(object.octets, budget, depth + 1);
+    const message = readTnef(object.octets, budget, onWrongChecksum, depth + 1);
     unconverted.push(...message.unconverted);
     const displayName = name || properties?.text(PROPERTY.displayName) || '';
     return [{ kind: 'message', name: displayName, contentId, message }];
@@ -204,6 +213,7 @@ interface RawBody {
   readonly codePage: number;
   readonly unconverted: string[];
   readonly budget: TnefBudget;
+  readonly onWrongChecksum: (() => void) | undefined;
 }
 
 function readBody(raw: RawBody): Pick<OutlookMessage, 'text' | 'html'> {
@@ -213,7 +223,7 @@ function readBody(raw: RawBody): Pick<OutlookMessage, 'text' | 'html'> {
   if (html !== null) return { text, html };
   const compressed = properties.octets(PROPERTY.compressedRtf);
   if (compressed === null || compressed.length === 0) return { text, html: null };
-  const rtf = decompressRtf(compressed, budget.rtfBytes);
+  const rtf = decompressRtf(compressed, budget.rtfBytes, raw.onWrongChecksum);
   budget.rtfBytes -= rtf.length;
   const body = readRtfBody(rtf);
   if (body.hasPictures) unconverted.push('an image embedded in the RTF body');

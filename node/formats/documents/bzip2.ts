@@ -62,11 +62,11 @@ export async function readBzip2(bytes: Buffer, context: ReaderContext): Promise<
       if (magic !== BLOCK_MAGIC || isRandomised) throw new UnreadableError('damaged');
       const origin = input.readBits(24);
       const block = expandRuns(inverseBwt(readBlock(input), origin), context);
-      if (computeChecksum(block) !== checksum) throw new UnreadableError('damaged');
+      if (computeChecksum(block) !== checksum) context.reportUnreadable('damaged');
       blocks.push(block);
       streamChecksum = (((streamChecksum << 1) | (streamChecksum >>> 31)) ^ checksum) >>> 0;
     }
-    if (input.readBits(32) !== streamChecksum) throw new UnreadableError('damaged');
+    if (input.readBits(32) !== streamChecksum) context.reportUnreadable('damaged');
     input.align();
   }
   await context.readFile(Buffer.concat(blocks));

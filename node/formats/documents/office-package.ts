@@ -34,9 +34,9 @@ const SKIPPED_PARTS = new RegExp(
 const AUXILIARY_PARTS =
   /^(?:word\/(?:header|footer|glossary)|ppt\/(?:slideLayouts|\w+Masters)\/|styles\.xml)/i;
 
-/** Null for any other ZIP file. */
+/** Null for any other ZIP file. Damage is reported later, when the file is read. */
 export async function detectPackageType(bytes: Buffer): Promise<string | null> {
-  const entries = await listZipEntries(bytes);
+  const entries = await listZipEntries(bytes, { reserveUnpackedBytes() {}, reportUnreadable() {} });
   const hasEntry = (name: RegExp): boolean => entries.some((entry) => name.test(entry.name));
   const kind = hasEntry(/^\[Content_Types\]\.xml$/i)
     ? OOXML_KINDS.find(([main]) => hasEntry(main))
@@ -46,14 +46,14 @@ export async function detectPackageType(bytes: Buffer): Promise<string | null> {
     return hasEntry(/\/vbaProject\.bin$/i) ? `application/vnd.ms-${macroSubtype}.macroenabled.12` : plainType;
   }
   const mimetypeEntry = entries.find(({ name, sizeBytes }) => name === 'mimetype' && sizeBytes < 100);
-  const type = (await mimetypeEntry?.content({ reserveUnpackedBytes() {} }))?.toString('latin1') ?? '';
+  const type = (await mimetypeEntry?.content())?.toString('latin1') ?? '';
   return /^application\/vnd\.oasis\.opendocument\.[a-z-]{1,30}$/.test(type) ? type : null;
 }
 
 export async function readOfficePackage(bytes: Buffer, context: ReaderContext): Promise<void> {
-  const entries = await listZipEntries(bytes);
+  const entries = await listZipEntries(bytes, context);
   const loadPart = async (name: string): Promise<Buffer> =>
-    (await entries.find((entry) => entry.name.toLowerCase() === name)?.content(context)) ?? Buffer.alloc(0);
+    (await entries.find((entry) => entry.name.toLowerCase() === name)?.content()) ?? Buffer.alloc(0);
   if ((await loadPart('meta-inf/manifest.xml')).includes('encryption-data'))
     throw new UnreadableError('encrypted');
   if (context.filesOnly) return readZip(bytes, context);
@@ -66,7 +66,7 @@ export async function readOfficePackage(bytes: Buffer, context: ReaderContext): 
 
   async function readPart(entry: ZipEntry): Promise<void> {
     if (context.filesOnly && /\/activeX\//i.test(entry.name)) return;
-    const content = await entry.content(context);
+    const content = await entry.content();
     if (/^xl\/worksheets\/[^/]+\.xml$/i.test(entry.name)) return workbook.readSheet(content);
     if (/\/activeX\/[^/]+\.bin$/i.test(entry.name)) return readControlPart(content, context);
     if (!/\.(?:xml|vml)$/i.test(entry.name) || !content.subarray(0, 16).includes('<'))

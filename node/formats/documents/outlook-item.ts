@@ -39,7 +39,8 @@ export async function readOutlookItem(
     if (id === CONTENT) await (isInline ? context.readEmbedded(value) : context.readFile(value));
     else if (id === RTF) {
       context.reserveUnpackedBytes(value.readUInt32LE(4));
-      const body = readRtfBody(decompressRtf(value, value.readUInt32LE(4)));
+      const rtf = decompressRtf(value, value.readUInt32LE(4), () => context.reportUnreadable('damaged'));
+      const body = readRtfBody(rtf);
       if (body.hasGuessedText) context.reportUnreadable('unsupported');
       if (body.kind === 'html') writeHtml(body.text);
       else context.writeAuxiliary(body.text);

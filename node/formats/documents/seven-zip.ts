@@ -83,10 +83,9 @@ class HeaderReader {
 
 export async function readSevenZip(bytes: Buffer, context: ReaderContext): Promise<void> {
   const body = bytes.subarray(START_HEADER_BYTES);
-  const headerBytes = body
-    .subarray(Number(bytes.readBigUInt64LE(12)))
-    .subarray(0, Number(bytes.readBigUInt64LE(20)));
-  let header = new HeaderReader(verifyChecksum(headerBytes, bytes.readUInt32LE(28)));
+  const headerOffset = Number(bytes.readBigUInt64LE(12));
+  const headerBytes = new ByteCursor(body.subarray(headerOffset)).take(Number(bytes.readBigUInt64LE(20)));
+  let header = new HeaderReader(verifyChecksum(headerBytes, bytes.readUInt32LE(28), context));
   if (body.length === 0) return;
   if (header.accept(ID.packedHeader))
     header = new HeaderReader(
@@ -104,7 +103,9 @@ export async function readSevenZip(bytes: Buffer, context: ReaderContext): Promi
     await tryRead(context, async () => {
       const content = new ByteCursor(unpack(folder, context));
       for (const { sizeBytes, checksum } of folder.files)
-        await context.readFile(verifyChecksum(content.take(sizeBytes ?? content.remaining), checksum));
+        await context.readFile(
+          verifyChecksum(content.take(sizeBytes ?? content.remaining), checksum, context),
+        );
     });
 }
 
@@ -166,17 +167,22 @@ function unpack({ coders, packed: [data], sizeBytes, checksum }: Folder, context
   if (!data || !coder || coders.length > 1) throw new UnreadableError('unsupported');
   switch (coder.method) {
     case METHOD.copy:
-      return verifyChecksum(data, checksum);
+      return verifyChecksum(data, checksum, context);
     case METHOD.lzma:
-      return verifyChecksum(decompressLzma(data, coder.properties.readUInt8(), sizeBytes, context), checksum);
+      return verifyChecksum(
+        decompressLzma(data, coder.properties.readUInt8(), sizeBytes, context),
+        checksum,
+        context,
+      );
     case METHOD.lzma2:
-      return verifyChecksum(decompressLzma2(new ByteCursor(data), context), checksum);
+      return verifyChecksum(decompressLzma2(new ByteCursor(data), context), checksum, context);
     default:
       throw new UnreadableError('unsupported');
   }
 }
 
-function verifyChecksum(bytes: Buffer, checksum: number | null): Buffer {
-  if (checksum !== null && crc32(bytes) !== checksum) throw new UnreadableError('damaged');
+/** Reports a mismatch, and returns the bytes either way. */
+function verifyChecksum(bytes: Buffer, checksum: number | null, context: ReaderContext): Buffer {
+  if (checksum !== null && crc32(bytes) !== checksum) context.reportUnreadable('damaged');
   return bytes;
 }

@@ -56,6 +56,6 @@ async function readDiagram(zip: Buffer, context: ReaderContext): Promise<void> {
     writeAuxiliary: (text) => context.writeAuxiliary(text),
     onEmbedded() {},
   });
-  for (const entry of await listZipEntries(zip))
-    if (entry.name.startsWith(DIAGRAM_DATA)) parseXml(await entry.content(context), handler);
+  for (const entry of await listZipEntries(zip, context))
+    if (entry.name.startsWith(DIAGRAM_DATA)) parseXml(await entry.content(), handler);
 }

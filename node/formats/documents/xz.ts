@@ -41,6 +41,9 @@ const CHECKS: Readonly<Record<number, (block: Buffer) => Buffer>> = {
   10: (block) => hash('sha256', block, 'buffer'),
 };
 
+/** The size of the checksum by its ID, which is also defined for reserved IDs. */
+const CHECK_BYTES: readonly number[] = [0, 4, 4, 4, 8, 8, 8, 16, 16, 16, 32, 32, 32, 64, 64, 64];
+
 export async function readXz(bytes: Buffer, context: ReaderContext): Promise<void> {
   const input = new ByteCursor(bytes);
   const align = (): Buffer => input.take((input.remaining - bytes.length) & 3);
@@ -48,17 +51,18 @@ export async function readXz(bytes: Buffer, context: ReaderContext): Promise<voi
   while (input.remaining > 0) {
     const header = input.take(12);
     if (header.toString('latin1', 0, MAGIC.length) !== MAGIC) throw new UnreadableError('damaged');
-    if (crc32(header.subarray(6, 8)) !== header.readUInt32LE(8)) throw new UnreadableError('damaged');
-    const check = CHECKS[header.readUInt8(7)];
-    if (!check) throw new UnreadableError('unsupported');
+    if (crc32(header.subarray(6, 8)) !== header.readUInt32LE(8)) context.reportUnreadable('damaged');
+    const checkId = header.readUInt8(7);
+    const check = CHECKS[checkId];
+    if (!check) context.reportUnreadable('unsupported');
     const earlierBlocks = blocks.length;
     for (let headerWords = input.u8(); headerWords !== 0; headerWords = input.u8()) {
       const otherFilters = input.take(headerWords * 4 + 3).readUInt8() & 3;
       if (otherFilters > 0) throw new UnreadableError('unsupported');
       const block = decompressLzma2(input, context);
       align();
-      const checksum = check(block);
-      if (!input.take(checksum.length).equals(checksum)) throw new UnreadableError('damaged');
+      const checksum = input.take(CHECK_BYTES[checkId & 0x0f]!);
+      if (check && !check(block).equals(checksum)) context.reportUnreadable('damaged');
       blocks.push(block);
     }
     // The index has a count, and two sizes per block. Each number ends with a byte below 128.

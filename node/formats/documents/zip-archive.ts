@@ -17,6 +17,8 @@ const END_RECORD_BYTES = 22;
 /** Folders, and metadata files added by Windows and macOS. */
 export const IGNORED_ENTRY = /\/$|(?:^|\/)(?:__MACOSX\/|\._|\.DS_Store$|Thumbs\.db$|desktop\.ini$)/i;
 
+type ZipContext = Pick<ReaderContext, 'reserveUnpackedBytes' | 'reportUnreadable'>;
+
 interface PackedEntry {
   readonly bytes: Buffer;
   readonly compressionMethod: number;
@@ -29,8 +31,8 @@ export interface ZipEntry {
   readonly isNameGarbled: boolean;
   readonly comment: string;
   readonly sizeBytes: number;
-  /** Throws UnreadableError. */
-  content(context: Pick<ReaderContext, 'reserveUnpackedBytes'>): Promise<Buffer>;
+  /** Throws UnreadableError. A wrong checksum is only reported. */
+  content(): Promise<Buffer>;
 }
 
 export const openZip = (zip: Uint8Array): Promise<ZipFile> =>
@@ -73,29 +75,33 @@ function stripPadding(zip: Buffer): Buffer {
   return zip.subarray(end).every((byte) => byte <= 0x20) ? zip.subarray(0, end) : zip;
 }
 
-/** The entries that are not empty folders. Throws if the archive's directory cannot be read. */
-export function listZipEntries(file: Buffer): Promise<ZipEntry[]> {
+/** The entries that are not empty folders. Reports a damaged directory, and throws if none of it can be read. */
+export function listZipEntries(file: Buffer, context: ZipContext): Promise<ZipEntry[]> {
   const offset = findArchiveOffset(file);
   // After leading bytes, offsets count from the start of the archive or from that of the file.
-  return readEntries(file.subarray(offset)).catch((error: unknown) => {
+  return readEntries(file.subarray(offset), context).catch((error: unknown) => {
     if (offset === 0 || error instanceof UnreadableError) throw error;
-    return readEntries(file);
+    return readEntries(file, context);
   });
 }
 
-async function readEntries(zip: Buffer): Promise<ZipEntry[]> {
+async function readEntries(zip: Buffer, context: ZipContext): Promise<ZipEntry[]> {
   const archive = await openZip(zip).catch(() => openZip(stripPadding(zip)));
-  if (archive.entryCount > ENTRIES_MAX) throw new UnreadableError('too-large');
-  async function readContent(
-    entry: Entry,
-    context: Pick<ReaderContext, 'reserveUnpackedBytes'>,
-  ): Promise<Buffer> {
+  function hasNextEntry(): boolean {
+    const at = Number(archive.readEntryCursor);
+    return zip.toString('latin1', at, at + 4) === 'PK\x01\x02';
+  }
+  // Other programs list the whole directory, whatever the end record counts.
+  const declaredCount = archive.entryCount;
+  if (hasNextEntry()) archive.entryCount = ENTRIES_MAX + 1;
+  async function readContent(entry: Entry): Promise<Buffer> {
     if (entry.isEncrypted()) throw new UnreadableError('encrypted');
     if (!canUnpack(entry)) throw new UnreadableError('unsupported');
     context.reserveUnpackedBytes(Math.max(entry.uncompressedSize, entry.compressedSize));
     const bytes = await archive.openReadStreamPromise(entry, { decodeFileData: false }).then(buffer);
-    const content = await unpackEntry({ ...entry, bytes }, entry);
+    const content = await unpackEntry({ ...entry, bytes, crc32: null }, entry);
     if (content === null) throw new UnreadableError('damaged');
+    if (crc32(content) !== entry.crc32) context.reportUnreadable('damaged');
     return content;
   }
   const entries: ZipEntry[] = [];
@@ -109,15 +115,17 @@ async function readEntries(zip: Buffer): Promise<ZipEntry[]> {
           isNameGarbled: isNameGarbled(entry),
           comment: decodePlainText(entry.fileCommentRaw),
           sizeBytes,
-          content: (context) => readContent(entry, context),
+          content: () => readContent(entry),
         });
+      if (!hasNextEntry()) break;
     }
   } catch (error) {
-    throw /^strong encryption/.test((error as Error).message) ? new UnreadableError('encrypted') : error;
+    const isEncrypted = /^strong encryption/.test((error as Error).message);
+    if (entries.length === 0) throw isEncrypted ? new UnreadableError('encrypted') : error;
+    context.reportUnreadable(isEncrypted ? 'encrypted' : 'damaged');
+    return entries;
   }
-  // Other programs list the whole directory, however few entries the end record counts.
-  const directoryEnd = Number(archive.readEntryCursor);
-  if (zip.toString('latin1', directoryEnd, directoryEnd + 4) === 'PK\x01\x02')
-    throw new UnreadableError('damaged');
+  if (archive.entriesRead > ENTRIES_MAX) throw new UnreadableError('too-large');
+  if (archive.entriesRead !== declaredCount) context.reportUnreadable('damaged');
   return entries;
 }

@@ -387,12 +387,12 @@ async function inflateCms(bytes: Buffer, limits: DocumentLimits): Promise<Buffer
 }
 
 async function readWinmail(bytes: Buffer, context: PartContext): Promise<void> {
+  const reportDamage = (): void => context.reader.reportUnreadable('damaged', possiblePlaces(context));
   let message: OutlookMessage;
   try {
-    message = readTnef(bytes, context.tnef);
+    message = readTnef(bytes, context.tnef, reportDamage);
   } catch (error) {
-    if (error instanceof TnefError)
-      return context.reader.reportUnreadable('damaged', possiblePlaces(context));
+    if (error instanceof TnefError) return reportDamage();
     throw error;
   }
   if (message.unconverted.length > 0) context.reader.reportUnreadable('unsupported', possiblePlaces(context));

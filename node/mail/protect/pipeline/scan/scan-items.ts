@@ -229,7 +229,7 @@ class Unpacker {
         else this.#addFile(file.name, [file.octets]);
     };
     try {
-      addContents(readTnef(bytes, this.#tnef));
+      addContents(readTnef(bytes, this.#tnef, () => this.#markUnscannable('unsupported')));
     } catch (error) {
       if (!(error instanceof TnefError)) throw error;
       this.#markUnscannable('unsupported');

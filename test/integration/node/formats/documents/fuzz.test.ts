@@ -96,6 +96,15 @@ describe(`a mutated archive, seed ${SEED}`, () => {
     }
   });
 
+  it('in tar yields the whole of a long path', async () => {
+    const path = `patients/${'long-name-'.repeat(9)}/b.txt`;
+    for (const format of ['ustar', 'gnu', 'pax']) {
+      const file = archive('files.tar', 'tar', `--format=${format}`, `--transform=s,b.txt,${path},`, '-cf');
+      const { text, causes } = await readWithinLimits(file);
+      assert.deepEqual([text.includes(path), causes], [true, []], format);
+    }
+  });
+
   it('in 7z keeps to the limits if the checksum of its header is right', async () => {
     const corpus = [sevenZip('-mhc=off'), sevenZip('-mhc=off', '-m0=LZMA', '-ms=off')];
     await assertIntact(corpus);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import { decompressRtf } from '#domain/formats/tnef/compressed-rtf.ts';
+import { createTnefBudget, readTnef } from '#domain/formats/tnef/read-tnef.ts';
 import { compressRtf } from '#test/support/domain/formats/tnef/compress-rtf.ts';
 import { appointment, simpleTnef, unicode, writeTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import { outlookMail, unpackAndSummarise, winmailPart } from '#test/support/domain/formats/tnef/unpacked.ts';
@@ -21,6 +22,16 @@ Gr\'fc\'dfe \f1 \'ef\'f0\'e8\f0  \u8364?5{\*\htmltag84 &amp;}\htmlrtf &\htmlrtf0
 {\*\htmltag84 <img src="cid:logo@1">}{\*\htmltag72 </p>}{\*\htmltag58 </body>}{\*\htmltag27 </html>}}`;
 
 describe('a winmail.dat', () => {
+  it('whose body has a wrong checksum can be inspected, but is not converted', ({ mock }) => {
+    const file = writeTnef({ rtf: Buffer.from(FROM_HTML), files: FILES });
+    file[file.indexOf('LZFu') + 4]! ^= 1;
+    const report = mock.fn();
+    const { html, files } = readTnef(file, createTnefBudget(), report);
+    assert.match(html?.text ?? '', /Grüße/);
+    assert.deepEqual([files.length, report.mock.callCount()], [2, 1]);
+    assert.match(unpackAndSummarise(outlookMail(file, 'x')).notes[0]!, /message body is corrupt/);
+  });
+
   it('that holds an encrypted message does not replace the text next to it', () => {
     const files = [{ title: 'smime.p7m', content: Buffer.from('3000', 'hex') }];
     const file = writeTnef({ messageClass: 'IPM.Note.SMIME', files });

@@ -125,12 +125,12 @@ const MAIN_PART =
 
 async function unzip(file: Buffer): Promise<Record<string, Buffer>> {
   const parts: Record<string, Buffer> = {};
-  for (const entry of await listZipEntries(file))
+  for (const entry of await listZipEntries(file, { reserveUnpackedBytes() {}, reportUnreadable() {} }))
     if (
       MAIN_PART.test(entry.name) ||
       /^(?:mimetype|\[Content_Types\]\.xml|\w+\/(?:workbook|presentation)\.xml)$/.test(entry.name)
     )
-      parts[entry.name] = await entry.content({ reserveUnpackedBytes() {} });
+      parts[entry.name] = await entry.content();
   return parts;
 }
 
