@@ -8,6 +8,7 @@ import type { EntryChange } from '#node/platform/config/apply-yaml-changes.ts';
 import { crlListener } from './check-answers.ts';
 import type { WebmailListener } from './plan-webmail.ts';
 import type { Server } from './probe-server.ts';
+import type { RoutesVersion, RouteTarget } from './route-history.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 
@@ -36,31 +37,43 @@ function buildListeners(rows: readonly Row[], { mailServer, inbound, listen }: A
 
 const matchesDomain = (domain: string) => (row: Row) => parseRouteDomain(String(row.domain)) === domain;
 
+/** A null server stands for no route. */
+function isRoutedTo(routes: readonly RouteTarget[], domain: string, server: Server | null): boolean {
+  const route = routes.find(matchesDomain(domain));
+  return route?.host === server?.host && route?.port === server?.port && route?.tls === server?.tls;
+}
+
 /**
- * The domains whose routes differ from an answer that is older than the settings; `*` is the smart host. An operator has
- * edited them since, and the old answer could send mail to the wrong server or lower its TLS level.
+ * The domains whose routes differ from an answer that has been in effect; `*` is the smart host. An operator has edited
+ * them since, and the old answer could send mail to the wrong server or lower its TLS level.
  */
 export function findEditedRoutes(
-  rows: readonly Row[],
+  current: readonly RouteTarget[],
   { answers: { mailServer, nextHop }, routesAnsweredAt }: FirstRun,
   domains: readonly string[],
-  settingsChangedAtMs: number,
+  history: readonly RoutesVersion[],
 ): string[] {
-  const isEdited = (domain: string, server: Server | null): boolean => {
-    const row = rows.find(matchesDomain(domain));
-    // A domain without a route is new, but without a smart host, mail is meant to go by MX.
-    if (!row) return domain === '*' && server !== null;
-    return row.host !== server?.host || row.port !== server?.port || row.tls !== server?.tls;
-  };
+  function findEdited(candidates: readonly string[], server: Server | null, answeredAtMs: number): string[] {
+    const versions = history.filter(({ atMs }) => atMs >= answeredAtMs);
+    const wasApplied = (domain: string): boolean =>
+      versions.some(({ routes }) => isRoutedTo(routes, domain, server));
+    // Once the answer has been applied to other domains, a route that is added by hand is an edit too.
+    const wasAddedLater = (domain: string): boolean =>
+      versions.some(
+        ({ routes }) =>
+          isRoutedTo(routes, domain, null) && candidates.some((other) => isRoutedTo(routes, other, server)),
+      );
+    return candidates.filter(
+      (domain) => !isRoutedTo(current, domain, server) && (wasApplied(domain) || wasAddedLater(domain)),
+    );
+  }
   const edited: string[] = [];
-  if (mailServer && 'host' in mailServer && routesAnsweredAt.mailServer < settingsChangedAtMs)
-    edited.push(...domains.filter((domain) => isEdited(domain, mailServer)));
-  if (
-    nextHop &&
-    routesAnsweredAt.nextHop < settingsChangedAtMs &&
-    isEdited('*', nextHop.kind === 'relay' ? nextHop : null)
-  )
-    edited.push('*');
+  // A domain without a route is new, but without a smart host, mail is meant to go by MX.
+  const routedDomains = domains.filter((domain) => current.some(matchesDomain(domain)));
+  if (mailServer && 'host' in mailServer)
+    edited.push(...findEdited(routedDomains, mailServer, routesAnsweredAt.mailServer));
+  if (nextHop)
+    edited.push(...findEdited(['*'], nextHop.kind === 'relay' ? nextHop : null, routesAnsweredAt.nextHop));
   return edited;
 }
 

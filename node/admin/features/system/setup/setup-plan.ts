@@ -3,13 +3,8 @@
  * anything. `tryOut` is demo mode, and `book` is a rule set.
  */
 
-import { statSync } from 'node:fs';
 import type { Answers, FirstRun } from '#domain/admin/setup/first-run.ts';
-import {
-  SHARED_SETTINGS_STREAM,
-  type SharedSettings,
-  sharedSettingsDecider,
-} from '#domain/admin/setup/shared-settings.ts';
+import { SHARED_SETTINGS_STREAM, sharedSettingsDecider } from '#domain/admin/setup/shared-settings.ts';
 import { DEFAULT_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
@@ -34,7 +29,7 @@ import { readCa } from '#node/pki/ca/own-ca.ts';
 import { canReplaceRoot } from '#node/pki/ca/replace-root.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import { applyYamlChanges } from '#node/platform/config/apply-yaml-changes.ts';
-import { loadSettingsText, settingsFilePath } from '#node/platform/config/edit-settings.ts';
+import { loadSettingsText } from '#node/platform/config/edit-settings.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -45,6 +40,7 @@ import { createFinding, type Finding } from './findings.ts';
 import { findBlockedPorts, findForwardedPorts } from './plan-ports.ts';
 import { planRules } from './plan-rules.ts';
 import { planWebmail } from './plan-webmail.ts';
+import { type RoutesVersion, readRouteHistory, toRouteTargets } from './route-history.ts';
 import { findSampleAccounts, findSamplePartners, findSampleUsers } from './sample-data.ts';
 import type { SetupPlan } from './setup-types.ts';
 
@@ -118,8 +114,19 @@ function planInboundChecks({ dkim }: ReadModels, { inbound }: Answers): boolean 
 const isAboutCertificate = ({ page, facts }: ConfigurationFinding, host: string): boolean =>
   page === '/system/certificates' && String(facts.name).includes(host);
 
-const getLastChangeMs = (settings: ServiceDeps['settings'], { last }: SharedSettings): number =>
-  Math.max(statSync(settingsFilePath(settings), { throwIfNoEntry: false })?.mtimeMs ?? 0, last?.atMs ?? 0);
+async function planKeptRoutes(
+  { ledger, settings }: ServiceDeps,
+  firstRun: FirstRun,
+  domains: readonly string[],
+  savedRoutes: unknown,
+): Promise<string[]> {
+  if (settings.tryOut) return [];
+  const gateway = { node: settings.node, site: settings.cluster.site };
+  const history = await readRouteHistory(ledger, gateway).catch(throwRefusal);
+  // An edit of the file is not in the audit log until the gateway loads it.
+  const running: RoutesVersion = { atMs: Date.now(), routes: settings.send.routes };
+  return findEditedRoutes(toRouteTargets(savedRoutes), firstRun, domains, [...history, running]);
+}
 
 export interface PreparedSetup {
   readonly plan: SetupPlan;
@@ -165,9 +172,8 @@ export async function planSetup(
   const effectiveText = leavesDemo
     ? (applyYamlChanges(text, [{ path: ['tryOut'], value: false }]) ?? text)
     : text;
-  const editedRoutes = settings.tryOut
-    ? []
-    : findEditedRoutes(settings.send.routes, firstRun, answeredDomains, getLastChangeMs(settings, shared));
+  const lookup = createValueLookup(text, shared.values);
+  const editedRoutes = await planKeptRoutes(deps, firstRun, answeredDomains, lookup('send.routes').value);
   const changes = settingsFromAnswers(answers, {
     text: effectiveText,
     shared: shared.values,
@@ -179,11 +185,7 @@ export async function planSetup(
     webmail: webmail.listener,
   });
   if (leavesDemo) changes.push({ path: ['tryOut'], value: false });
-  const change = planChange(
-    settings,
-    shared,
-    scopeToSource(changes, createValueLookup(text, shared.values), shared, settings),
-  );
+  const change = planChange(settings, shared, scopeToSource(changes, lookup, shared, settings));
   const next = change.draft.settings;
 
   const rules = planRules(deps, firstRun, leavesDemo);

@@ -1,11 +1,18 @@
 /** What follows from the answers of the initial setup. test/system/e2e/go-live.test.ts applies them to a real gateway. */
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { randomUUID } from 'node:crypto';
+import { beforeEach, describe, it } from 'node:test';
 import { type Answers, answersSchema, firstRunDecider } from '#domain/admin/setup/first-run.ts';
+import { settingsDecider, settingsFileStream, settingsStream } from '#domain/admin/setup/settings-record.ts';
+import { SHARED_SETTINGS_STREAM, sharedSettingsDecider } from '#domain/admin/setup/shared-settings.ts';
+import { toYaml } from '#node/admin/features/system/settings/settings-entries.ts';
 import { findEditedRoutes, settingsFromAnswers } from '#node/admin/features/system/setup/answer-settings.ts';
 import { withDefaults } from '#node/admin/features/system/setup/default-answers.ts';
 import { findForwardedPorts } from '#node/admin/features/system/setup/plan-ports.ts';
+import { readRouteHistory, toRouteTargets } from '#node/admin/features/system/setup/route-history.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
+import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
+import { memoryLedger } from '#test/support/node/pki/keys/running-keys.ts';
 
 const UNPRIVILEGED = { smtp: 2526, http: 8088, https: 8445 };
 const DEMO = settingsSchema.parse({ tryOut: true });
@@ -37,7 +44,7 @@ describe('a repeated setup', () => {
     { domain: 'same.example', host: 'mail.example' },
     { domain: '*', host: 'smart.example' },
   ];
-  const SETTINGS_CHANGED_AT = 10;
+  const applied = toRouteTargets([{ domain: 'edited.example', host: 'mail.example' }]);
 
   function listHosts(laterAnswers: object): Record<string, string> {
     const events = [answered({ mailServer, nextHop: { kind: 'mx' } }), { ...answered(laterAnswers), at: 20 }];
@@ -46,7 +53,7 @@ describe('a repeated setup', () => {
     const changes = settingsFromAnswers(run.answers, {
       text: JSON.stringify({ send: { routes } }),
       domains,
-      editedRoutes: findEditedRoutes(send.routes, run, domains, SETTINGS_CHANGED_AT),
+      editedRoutes: findEditedRoutes(send.routes, run, domains, [{ atMs: 10, routes: applied }]),
       staysInDemo: false,
       renamesCa: false,
       httpPort: 80,
@@ -67,6 +74,83 @@ describe('a repeated setup', () => {
   it('replaces them only for an answer that has changed', () => {
     const hosts = listHosts({ mailServer: { ...mailServer, host: 'moved.example' } });
     assert.deepEqual([hosts['edited.example'], hosts['*']], ['moved.example', 'smart.example']);
+  });
+});
+
+describe('routes that differ from the answers', () => {
+  const GATEWAY = { node: 'gateway-1', site: '' };
+  const OLD = [{ domain: 'acme.example', host: 'old.example' }];
+  const ANSWERED = [
+    { domain: 'acme.example', host: 'mail.example' },
+    { domain: '*', host: 'smart.example' },
+  ];
+  const run = firstRunDecider.evolve(
+    firstRunDecider.initialState,
+    answered({
+      mailServer: { kind: 'other', host: 'mail.example', peers: ['192.0.2.1'] },
+      nextHop: { kind: 'relay', host: 'smart.example' },
+    }),
+  );
+  const createMeta = (): CommandMeta => ({ requestId: randomUUID(), actor: 'cli', reason: '', atMs: 1 });
+  let ledger: ReturnType<typeof memoryLedger>;
+  beforeEach(() => {
+    ledger = memoryLedger();
+  });
+
+  async function recordChange(before: object[], after: object[], toStream = settingsStream): Promise<void> {
+    const entries = [{ name: 'send.routes', before: toYaml(before), after: toYaml(after) }];
+    const command = { type: 'ChangeSettings', entries, at: 1 } as const;
+    await execute(ledger, settingsDecider, toStream(GATEWAY.node), command, createMeta());
+  }
+
+  async function shareAnsweredRoutes(scope: string, revision: number): Promise<void> {
+    const values = [{ scope, name: 'send.routes', value: toYaml(ANSWERED) }];
+    const command = {
+      type: 'ChangeSharedSettings',
+      gateway: GATEWAY.node,
+      revision,
+      values,
+      setAsDefault: false,
+      at: 1,
+    } as const;
+    await execute(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM, command, createMeta());
+  }
+
+  async function listKept(routes: object[]): Promise<string[]> {
+    const history = await readRouteHistory(ledger, GATEWAY);
+    return findEditedRoutes(toRouteTargets(routes), run, ['acme.example', 'later.example'], history);
+  }
+
+  it('are replaced if the answers were never applied, whatever else has changed', async () => {
+    const routes = [...OLD, { domain: 'partner.example', host: 'mx.partner.example' }];
+    await recordChange(OLD, routes);
+    assert.deepEqual(await listKept(routes), []);
+  });
+
+  it('are kept after the answers were applied, unless that was rolled back', async () => {
+    await recordChange(OLD, ANSWERED);
+    assert.deepEqual(await listKept(OLD), ['acme.example', '*']);
+    const command = { type: 'RollBackSettings', problem: 'port in use', at: 2 } as const;
+    await execute(ledger, settingsDecider, settingsStream(GATEWAY.node), command, createMeta());
+    assert.deepEqual(await listKept(OLD), []);
+  });
+
+  it('are kept if the answers only confirmed what the file said before it was edited', async () => {
+    await recordChange(ANSWERED, OLD, settingsFileStream);
+    assert.deepEqual(await listKept(OLD), ['acme.example', '*']);
+  });
+
+  it('are kept for a domain that got its own route later', async () => {
+    await recordChange(OLD, ANSWERED);
+    const added = { domain: 'later.example', host: 'other.example' };
+    assert.deepEqual(await listKept([added, ...ANSWERED]), ['later.example']);
+  });
+
+  it('are compared only with the shared routes that apply to this gateway', async () => {
+    await shareAnsweredRoutes('gateway:gateway-2', 0);
+    assert.deepEqual(await listKept(OLD), []);
+    await shareAnsweredRoutes('cluster', 1);
+    assert.deepEqual(await listKept(OLD), ['acme.example', '*']);
   });
 });
 
