@@ -45,6 +45,13 @@ jobs:
           path: /tmp/release
           compression-level: 0
           if-no-files-found: error
+      # Not published, but needed to reproduce the disk image.
+      - uses: actions/upload-artifact@v7
+        with:
+          name: disk-image-base
+          path: .build/disk-image/base-*.tar
+          include-hidden-files: true
+          if-no-files-found: error
 
   # Every later job depends on this one, which refuses trial builds and changed files.
   sign:

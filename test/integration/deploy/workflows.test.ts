@@ -23,6 +23,13 @@ describe('the workflows', () => {
     assert.equal(status, 0, stdout + stderr);
   });
 
+  it('keep the Debian base of the disk image as an artifact', () => {
+    const workflow = parse(readFileSync('.github/workflows/release.yml', 'utf8'));
+    const steps: readonly { readonly with?: Record<string, unknown> }[] = workflow.jobs.build.steps;
+    const upload = steps.find((step) => step.with?.name === 'disk-image-base');
+    assert.equal(upload?.with?.path, '.build/disk-image/base-*.tar');
+  });
+
   it('build a release without secrets, and publish nothing before it is signed', () => {
     const workflow = parse(readFileSync('.github/workflows/release.yml', 'utf8'));
     const { build, sign, ...publishers }: Record<string, Job> = workflow.jobs;
