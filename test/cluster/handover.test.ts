@@ -1,5 +1,6 @@
 /** What a message keeps when another gateway finishes it. Uses a real pair with webmail, OpenSSL and qpdf. */
 import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
 import { after, before, beforeEach, describe, it, type TestContext } from 'node:test';
 import { generateKey } from 'openpgp';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -102,6 +103,10 @@ const noticesAbout = ({ messageId }: { messageId: string }) =>
 
 const queuedFor = ({ layout }: Gateway, address: string) =>
   listQueue(layout).deferred.filter(({ recipients }) => recipients.some((to) => to.address === address));
+
+/** From then on, the holder of its copies learns nothing from this gateway. */
+const stopReporting = (gateway: Gateway) =>
+  process.kill(childrenOf(gateway.process().pid!).find(({ name }) => name === 'peer')!.pid, 'SIGSTOP');
 
 const otherThan = (gateway: Gateway) => (gateway === first ? second : first);
 
@@ -292,8 +297,7 @@ describe('a gateway that takes over', () => {
       await pair.eventually(() => queuedFor(second, address).length > 0, 'not deferred');
     }
     await pair.copied();
-    // From here on, the holder of the copies learns nothing from their owner.
-    process.kill(childrenOf(second.process().pid!).find(({ name }) => name === 'peer')!.pid, 'SIGSTOP');
+    stopReporting(second);
     await Promise.all(
       actions.map((act) =>
         second.admin.mutate('queue.applyToDomain', { act, domain: toDomain(act), reason: 'test' }),
@@ -316,6 +320,46 @@ describe('a gateway that takes over', () => {
     await onlyMail(addresses[0]!);
     for (const address of addresses.slice(1))
       await queueCommand(first, 'delete', queuedFor(first, address)[0]!);
+  });
+
+  it('does not deliver the rest of a partly delivered message that was put on hold or deleted just before the crash', async () => {
+    const cases = ['stop', 'remove'].map((action) => ({
+      action,
+      delivered: client(`delivered-${action}`),
+      pending: client(`pending-${action}`),
+    }));
+    const isReported = async (address: string) =>
+      globSync(`${first.layout.shadow}/**/progress.jsonl`).some((path) =>
+        readFileSync(path, 'utf8').includes(`"${address}"`),
+      );
+    for (const { delivered, pending } of cases) {
+      pair.deferred.add(pending);
+      await pair.send(second, [delivered, pending]);
+      await pair.eventually(() => isReported(delivered).catch(() => false), 'the delivery is not reported');
+    }
+    await pair.copied();
+    stopReporting(second);
+    await Promise.all(
+      cases.map(({ action, pending }) =>
+        second.admin.mutate(`queue.${action}`, {
+          queueId: queuedFor(second, pending)[0]!.queueId,
+          reason: 'test',
+        }),
+      ),
+    );
+    await pair.kill(second);
+    await pair.processed();
+
+    const [onHold, deleted] = cases.map(({ pending }) => pending);
+    await pair.eventually(() => queuedFor(first, onHold).length > 0, 'not queued');
+    const [entry] = queuedFor(first, onHold);
+    assert.equal(entry!.held, true);
+    assert.deepEqual(queuedFor(first, deleted), []);
+    pair.deferred.clear();
+    await queueCommand(first, 'retry', entry!);
+    await onlyMail(onHold);
+    for (const { delivered } of cases) await onlyMail(delivered);
+    assert.deepEqual(pair.mails(deleted), []);
   });
 
   it('counts the queue lifetime from the end of the quarantine', async () => {

@@ -136,6 +136,9 @@ export function buildQueueId(
   return `${spoolId}.${group}${variantSuffix}.${recipientsDigest(recipients)}`;
 }
 
+/** The part of a queue id that stays the same when some of the entry's recipients are finished. */
+export const queueIdGroup = (queueId: string): string => queueId.slice(0, queueId.lastIndexOf('.'));
+
 /** The last part of a delay notification's id, after that of the queue entry or the spooled message. */
 export const DELAY_NOTICE_SERIAL = 'd';
 

@@ -10,12 +10,11 @@ import {
   messageStream,
 } from '#domain/mail/message-actions.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { unprocessedQueueId } from '#node/storage/spool/spool-id.ts';
-import { isMessagePart } from '../owner/operator-actions.ts';
+import { queueIdGroup } from '#node/storage/queue/queue-header.ts';
+import { isMessagePart, type Part } from '../owner/operator-actions.ts';
 import { loadDomainActions } from './domain-actions.ts';
 
 type Ledger = Pick<LedgerPort, 'readStream'>;
-type Part = Pick<MessageAction, 'part' | 'recipients'>;
 
 /** Returns queue ids and recipients, as in an `onHoldMarker`. */
 export async function loadRecordedHolds(ledger: Ledger, spoolId: string): Promise<string[]> {
@@ -24,20 +23,24 @@ export async function loadRecordedHolds(ledger: Ledger, spoolId: string): Promis
     if (!HOLD_KINDS.includes(stored.kind)) continue;
     const action = decodeEvent<MessageAction>(messageActionsDecider, stored);
     if (action.type === 'QueuedMailStopped') holds.push({ ...action, position: stored.position });
-    else holds = holds.filter((hold) => !isSamePart(hold, action));
+    else holds = holds.filter((hold) => !isSamePart(spoolId, hold, action));
   }
   const parts: string[] = [];
   for (const hold of holds) {
     if (await wasDomainResumed(ledger, hold.recipients, hold.position)) continue;
-    const isMessage = hold.part === unprocessedQueueId(spoolId) || isMessagePart(spoolId, hold);
-    parts.push(hold.part, ...(isMessage ? hold.recipients : []));
+    parts.push(hold.part, ...(isMessagePart(spoolId, hold) ? hold.recipients : []));
   }
   return parts;
 }
 
 /** A part gets another id when it moves to the quarantine, or when another gateway splits it differently. */
-export const isSamePart = (a: Part, b: Part): boolean =>
-  a.part === b.part || !new Set(a.recipients).isDisjointFrom(new Set(b.recipients));
+export function isSamePart(spoolId: string, a: Part, b: Part): boolean {
+  if (a.part === b.part) return true;
+  if (new Set(a.recipients).isDisjointFrom(new Set(b.recipients))) return false;
+  return (
+    queueIdGroup(a.part) === queueIdGroup(b.part) || (isMessagePart(spoolId, a) && isMessagePart(spoolId, b))
+  );
+}
 
 async function wasDomainResumed(
   ledger: Ledger,

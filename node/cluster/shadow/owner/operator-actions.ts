@@ -32,8 +32,16 @@ const RELEVANT_EVENT_TYPES: ReadonlySet<string> = new Set<MessageAction['type']>
 
 const queueIdDigest = (queueId: string): string | undefined => queueId.split('.').at(-1);
 
-/** A notice can go to a recipient of the message. Its id is not derived from its recipients alone. */
-export const isMessagePart = (spoolId: string, { part, recipients }: MessageAction): boolean =>
+/** A queue entry, or the part of a message that an action names. */
+export type Part = Pick<MessageAction, 'part' | 'recipients'> & Partial<Pick<MessageAction, 'type'>>;
+
+/**
+ * Whether it is certainly the message, and not a notice to one of its recipients. A notice's id is not derived from its
+ * recipients alone. Nor is that of a partly delivered entry, because an action names only the pending ones.
+ */
+export const isMessagePart = (spoolId: string, { type, part, recipients }: Part): boolean =>
+  type?.startsWith('HeldMail') ||
+  part === unprocessedQueueId(spoolId) ||
   queueIdDigest(part) === queueIdDigest(buildQueueId(spoolId, 0, recipients));
 
 /** With `self`, it leaves out what was done offline on other gateways, which their copy of the message reflects. */

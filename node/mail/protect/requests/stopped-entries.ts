@@ -1,7 +1,8 @@
 /**
  * Finds the queue entries of an adopted message that an operator may have stopped with a command whose record does not name them:
- * one for a whole domain, or one for very many recipients. The previous gateway may have failed before it reported the effect.
- * This cannot be settled at adoption, because only `protect` can read the recipients of a copy.
+ * one for a whole domain, for very many recipients, or for a partly delivered entry, whose remainder gets another id here. The
+ * previous gateway may have failed before it reported the effect. This cannot be settled at adoption, because only `protect` can
+ * read the recipients of a copy.
  *
  * A deletion or a bounce counts as a hold, since the record does not prove that it reached the entry.
  */
@@ -16,6 +17,7 @@ import {
 } from '#domain/mail/message-actions.ts';
 import { loadDomainActions } from '#node/cluster/shadow/holder/domain-actions.ts';
 import { isSamePart } from '#node/cluster/shadow/holder/recorded-holds.ts';
+import { isMessagePart } from '#node/cluster/shadow/owner/operator-actions.ts';
 import type { Request } from '#node/platform/ipc/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
@@ -44,17 +46,22 @@ export async function findStoppedEntries(
   const incomplete = actions.filter(
     (action) =>
       mayOmitRecipients(action) &&
-      !releases.some((release) => release.position > action.position && isSamePart(release, action)),
+      !releases.some((release) => release.position > action.position && isSamePart(spoolId, release, action)),
   );
+  const unattributed = actions.filter((action) => !isMessagePart(spoolId, action));
   const stoppedIds: string[] = [];
   for (const { queueId, kind, recipients, createdAtMs } of entries) {
     const acceptedAtMs = parseSpoolIdTime(spoolId) || createdAtMs; // The id of a notification has no time.
     const domainActions = await loadDomainActions(ledger, recipients);
+    const entry = { part: queueId, recipients };
     const candidates = [
       ...domainActions.filter(({ at }) => acceptedAtMs <= at),
       ...(kind === 'mail' ? incomplete : []),
+      ...(isMessagePart(spoolId, entry)
+        ? unattributed.filter((action) => isSamePart(spoolId, action, entry))
+        : []),
     ];
-    const released = releases.findLast((release) => isSamePart(release, { part: queueId, recipients }));
+    const released = releases.findLast((release) => isSamePart(spoolId, release, entry));
     const resumed = domainActions.findLast(({ act }) => act === 'resume');
     const isStopped = candidates.some((action) => {
       if (released && released.position > action.position) return false;

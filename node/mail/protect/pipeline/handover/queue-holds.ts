@@ -2,12 +2,9 @@
 
 import { extractOnHoldParts, parseBouncedQueueId } from '#node/cluster/shadow/protocol/progress.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
-import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
+import { type QueueHeader, queueIdGroup } from '#node/storage/queue/queue-header.ts';
 import type { OutgoingQueue } from '../contracts/ports.ts';
 import type { CallMain } from '../contracts/requests.ts';
-
-/** The part of a queue id that stays the same when some of the entry's recipients are finished. */
-const queueIdGroup = (queueId: string): string => queueId.slice(0, queueId.lastIndexOf('.'));
 
 /**
  * A bounce that `send` wrote is not handed over. It is written again under another id: by the pipeline if an operator

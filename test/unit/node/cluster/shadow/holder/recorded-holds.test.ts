@@ -61,3 +61,10 @@ it('keeps it if only something else was released', async () => {
   ];
   assert.deepEqual(await holdsAfter(HOLD, ...others), [PART, OTTO]);
 });
+
+it('releases a message and a notice to the same recipient separately', async () => {
+  const notice = buildQueueId(SPOOL_ID, 2, [OTTO, 'notice']);
+  assert.deepEqual(await holdsAfter(HOLD, onMessage('QueuedMailRetried', notice)), [PART, OTTO]);
+  for (const release of [onMessage('QueuedMailRetried'), onMessage('HeldMailReleased', 'another-id')])
+    assert.deepEqual(await holdsAfter(onMessage('QueuedMailStopped', notice), release), [notice]);
+});

@@ -5,6 +5,7 @@ import { encodeEvent } from '#domain/kernel/decider.ts';
 import { domainQueueStream, messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
 import { withRecordedHolds } from '#node/mail/protect/pipeline/handover/queue-holds.ts';
 import { findStoppedEntries } from '#node/mail/protect/requests/stopped-entries.ts';
+import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 interface Step {
@@ -17,7 +18,11 @@ const SPOOL_ID = newSpoolId('a', 1, ACCEPTED_AT_MS);
 const OTTO = 'otto@mail.partner.example';
 const HUNDRED = Array.from({ length: 100 }, (_, index) => `reader-${index}@list.example`);
 
-const onMessage = (type: string, recipients: string[], part = 'another-id'): Step => ({
+const onMessage = (
+  type: string,
+  recipients: string[],
+  part = buildQueueId(SPOOL_ID, 1, recipients),
+): Step => ({
   stream: messageStream(SPOOL_ID),
   action: { type, part, sender: null, recipients, at: 2000 },
 });
@@ -43,7 +48,8 @@ async function isHeld(
     spoolId,
     callMain as never,
   );
-  const header = { queueId: 'entry', kind, createdAtMs: 3000, envelope: { recipients: [{ address }] } };
+  const queueId = buildQueueId(spoolId, 0, [address]);
+  const header = { queueId, kind, createdAtMs: 3000, envelope: { recipients: [{ address }] } };
   await queue.write([{ header, chunks: [] } as never]);
   assert.equal(holds.length, 1);
   return holds[0]!;
@@ -92,4 +98,19 @@ it('holds the rest of a message if the record of an action omits recipients', as
     assert.equal(await isHeld([onMessage(type, HUNDRED), onMessage('QueuedMailRetried', HUNDRED)]), false);
   }
   assert.equal(await isHeld([onMessage('HeldMailPreviewed', HUNDRED)]), false);
+});
+
+it('keeps the message and a notice to its recipient apart', async () => {
+  const notice = buildQueueId(SPOOL_ID, 2, [OTTO, 'notice']);
+  assert.equal(await isHeld([onDomain('stop'), onMessage('QueuedMailRetried', [OTTO], notice)]), true);
+  assert.equal(await isHeld([onMessage('QueuedMailStopped', [OTTO], notice)]), false);
+  assert.equal(await isHeld([onMessage('QueuedMailDeleted', [OTTO], notice)]), false);
+});
+
+it('holds the remainder of a partly delivered entry that was put on hold or deleted', async () => {
+  const entry = buildQueueId(SPOOL_ID, 0, ['delivered@other.example', OTTO]);
+  const hold = onMessage('QueuedMailStopped', [OTTO], entry);
+  assert.equal(await isHeld([hold]), true);
+  assert.equal(await isHeld([onMessage('QueuedMailDeleted', [OTTO], entry)]), true);
+  assert.equal(await isHeld([hold, onMessage('QueuedMailRetried', [OTTO], entry)]), false);
 });
