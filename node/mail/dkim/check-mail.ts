@@ -30,17 +30,29 @@ const AMBIGUOUS_AUTHOR = {
 
 type Ports = Pick<FetchPort, 'resolveRecords'>;
 
+/** They are large, so they are loaded only if checks are enabled. */
+async function loadLibraries() {
+  const mailauth = await import('mailauth');
+  const { verifySignatures } = await import('./verify-signatures.ts');
+  const { default: parseAddresses } = await import('nodemailer/lib/addressparser/index.js');
+  return { mailauth, verifySignatures, parseAddresses };
+}
+
+type Libraries = Awaited<ReturnType<typeof loadLibraries>>;
+
+/** Rejects if the libraries cannot be loaded, as during an upgrade, so that the message waits instead of passing unchecked. */
 export async function checkMessageAuthentication(
   message: ReceivedMessage,
   hostname: string,
   fetch: Ports,
 ): Promise<AuthenticationResults> {
   const { peerAddress } = message.header.session;
+  const libraries = await loadLibraries();
   try {
     const dns = createLimitedResolver(fetch);
-    const authResults = await authenticate(message, hostname, dns.resolve as never);
+    const authResults = await authenticate(message, hostname, dns.resolve as never, libraries);
     const { dkim, spf, arc } = authResults;
-    const dmarc = await checkDmarc(authResults, dns.resolve as never);
+    const dmarc = await checkDmarc(authResults, dns.resolve as never, libraries);
     // An internal server relayed the message, so the original client's address is unknown.
     const isRelayed = !isAllowedAddress(peerAddress, null) && spf.status.result !== 'pass';
     const dkimResults = (dkim.results ?? []).map(({ status }) => parseAuthResult(status.result));
@@ -84,9 +96,8 @@ async function authenticate(
   { header, octets }: ReceivedMessage,
   hostname: string,
   resolver: DNSResolver,
+  { mailauth, verifySignatures }: Libraries,
 ): Promise<MethodResults> {
-  const mailauth = await import('mailauth'); // Large, so loaded only if checks are enabled.
-  const { verifySignatures } = await import('./verify-signatures.ts');
   const { peerAddress: ip } = header.session;
   const { sender } = header.envelope;
   const options = { resolver, ...(sender !== null && { sender }) };
@@ -99,9 +110,11 @@ async function authenticate(
 }
 
 /** `npm install -g` ignores `overrides`, which leaves mailauth with an older parser that takes authors from comments. */
-async function checkDmarc({ dkim, spf, arc }: MethodResults, resolver: DNSResolver) {
-  const { dmarc } = await import('mailauth');
-  const { default: parseAddresses } = await import('nodemailer/lib/addressparser/index.js');
+async function checkDmarc(
+  { dkim, spf, arc }: MethodResults,
+  resolver: DNSResolver,
+  { mailauth, parseAddresses }: Libraries,
+) {
   const values = (dkim.headers?.parsed ?? [])
     .filter(({ key }) => key === 'from')
     .map(({ line }) =>
@@ -113,7 +126,7 @@ async function checkDmarc({ dkim, spf, arc }: MethodResults, resolver: DNSResolv
       ),
     );
   const authors = values.flatMap((value) => parseAddresses(value, { flatten: true }));
-  const result = await dmarc({
+  const result = await mailauth.dmarc({
     headerFrom: authors.map(({ address }) => address).filter(Boolean),
     fromFields: values.length,
     spfDomains: spf.status.result === 'pass' ? [spf.domain] : [],
