@@ -21,6 +21,7 @@ import {
   HEALTH_RULE,
   ORDINARY_RULE,
   signWithDkim,
+  waitForStartTls,
   wizardRules,
 } from './production-settings.ts';
 import { KB, messageOf } from './sample-messages.ts';
@@ -139,6 +140,7 @@ async function startGateway(
   await gateway.admin.mutate('people.addDomain', { domain: DKIM_DOMAIN, reason: 'bench' });
   await signWithDkim(gateway, DKIM_DOMAIN);
   for (const name of ['ca.pem', 'plain.pem', 'tls.pem']) await importFile(gateway, ca.at(name));
+  await waitForStartTls(gateway);
   return gateway;
 }
 

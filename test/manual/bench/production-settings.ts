@@ -6,7 +6,11 @@ import { ruleChoicesSchema } from '#domain/policy/templates/rule-set-choices.ts'
 import type { DkimKeysRow } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import { ruleSetFromAnswers } from '#node/admin/features/system/setup/plan-rules.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { bareConnection, TlsClient } from './bare-smtp.ts';
 import type { Arrival } from './timed-load.ts';
+
+const CERTIFICATE_MS = 90_000;
 
 export const HEALTH_RULE = CONTENT_INDICATORS.health.name;
 /** The rule for a message that `health` has read to its end without a match. */
@@ -25,6 +29,16 @@ export async function signWithDkim({ admin }: Pick<Gateway, 'admin'>, domain: st
   const keys = await admin.mutate<DkimKeysRow>('dkim.make', { domain, reason: 'bench' });
   await admin.mutate('dkim.use', { domain, name: keys.name, unchecked: true, reason: 'bench' });
   return keys;
+}
+
+/** A new gateway gets its certificate from the CA a little after it is ready. */
+export async function waitForStartTls({ insidePort }: Gateway): Promise<void> {
+  async function offersStartTls(): Promise<boolean> {
+    const connection = await bareConnection(insidePort, new TlsClient()).catch(() => null);
+    connection?.close();
+    return connection !== null;
+  }
+  await until(offersStartTls, CERTIFICATE_MS, () => 'the gateway does not offer STARTTLS');
 }
 
 export interface Transport {

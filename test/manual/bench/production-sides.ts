@@ -1,21 +1,18 @@
 /** The installations that the production benchmark compares: one gateway, a pair, and Postfix with OpenDKIM and a filter. */
 import { ScratchCluster } from '#test/support/cluster/run-cluster.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
-import { until } from '#test/support/gateway/until.ts';
 import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
-import { bareConnection, TlsClient } from './bare-smtp.ts';
 import { benchGateway, furnish } from './bench-gateway.ts';
 import type { MailAuthority } from './mail-authority.ts';
 import { openDkimPeer } from './peer-opendkim.ts';
 import { postfixPeer, tlsSettings } from './peer-postfix.ts';
 import type { Population } from './population.ts';
 import { gatewayTime, treeTime } from './processor-time.ts';
-import { signWithDkim, wizardRules } from './production-settings.ts';
+import { signWithDkim, waitForStartTls, wizardRules } from './production-settings.ts';
 
 const DOMAIN = 'example.org';
 /** The default. The test cluster's short lease could expire under full load. */
 const LEASE_MS = 15_000;
-const CERTIFICATE_MS = 90_000;
 
 /** What all sides share. */
 export interface Surroundings {
@@ -80,13 +77,8 @@ export async function singleGateway(around: Surroundings): Promise<Side> {
     await benchGateway(around.sinkPort, wizardRules(), settingsFor(around, resolver)),
   );
   const signatures = await provision(gateway, around, resolver);
+  await waitForStartTls(gateway);
   return gatewaySide('one gateway', [gateway], resolver, signatures);
-}
-
-async function offersStartTls({ insidePort }: Gateway): Promise<boolean> {
-  const connection = await bareConnection(insidePort, new TlsClient()).catch(() => null);
-  connection?.close();
-  return connection !== null;
 }
 
 /** Both gateways take mail, and reply 250 only once the other has a copy. */
@@ -106,12 +98,7 @@ export async function gatewayPair(around: Surroundings): Promise<Side> {
   await cluster.join('gateway');
   for (const gateway of cluster.gateways) {
     await cluster.whole(gateway);
-    // A new member gets its certificate from the CA a little later.
-    await until(
-      () => offersStartTls(gateway),
-      CERTIFICATE_MS,
-      () => 'a gateway does not offer STARTTLS',
-    );
+    await waitForStartTls(gateway);
   }
   return gatewaySide('a pair', cluster.gateways, resolver, signatures);
 }

@@ -7,7 +7,7 @@ import { mailAuthority } from './mail-authority.ts';
 import { measuredSizes } from './measured-sizes.ts';
 import { postfixPeer, tlsSettings } from './peer-postfix.ts';
 import { turnOf } from './processor-time.ts';
-import { assertTransport } from './production-settings.ts';
+import { assertTransport, waitForStartTls } from './production-settings.ts';
 import { messageOf } from './sample-messages.ts';
 import { ROUNDS } from './scale.ts';
 import { repeated, sendLoad, timedSink } from './timed-load.ts';
@@ -20,6 +20,7 @@ export async function bench(): Promise<BenchRow[]> {
   const routes = [{ domain: '*', host: '127.0.0.1', port: sink.port }];
   await using gateway = await benchGateway(sink.port, PASS_THROUGH, { send: { routes } });
   await using postfix = await postfixPeer(sink.port, {}, tlsSettings(ca));
+  await waitForStartTls(gateway);
   const tls = new TlsClient();
   const rows: BenchRow[] = [];
   for (const { title, count, entity } of measuredSizes()) {

@@ -6,7 +6,7 @@ import { waitForDiskIdle } from '#test/support/gateway/disk-changes.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { furnish, processesOf } from '../bench/bench-gateway.ts';
-import { signWithDkim } from '../bench/production-settings.ts';
+import { signWithDkim, waitForStartTls } from '../bench/production-settings.ts';
 import { heapProbe, readGauges } from './gauges.ts';
 import { type Growth, growthIn, isTooMuch, type Sample } from './growth.ts';
 import { MailAccount } from './mail-account.ts';
@@ -66,6 +66,7 @@ async function underLoad(
   const { forMs, perSecond, fault } = plan;
   await furnish(gateway, RULES);
   await signWithDkim(gateway, 'example.org');
+  await waitForStartTls(gateway);
   const kinds = await mailKinds(gateway);
   const stopOperator = poll(TURN_MS, operator.turn, (error) => fault(`admin page: ${error.message}`));
   const end = new AbortController();
