@@ -93,6 +93,9 @@ describe('a Postfix that rejects', () => {
       /^452 4\.3\.1 Insufficient system storage/,
     );
     server.set('queue_minfree = 0');
+    // After a reload, the connection that `send` has cached would keep the old setting.
+    server.halt();
+    server.goOn();
     await soon(() => {
       send.clock.nowMs += 301_000;
       return send.queued().length === 0;
