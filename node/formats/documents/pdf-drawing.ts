@@ -1,5 +1,7 @@
 /** Finds out where a PDF page paints pictures, from its list of operators. Positions are in points, as the page is displayed. */
 import type { PDFPageProxy } from 'unpdf/pdfjs';
+import { memoised } from '#domain/kernel/memoised.ts';
+import type { Glyph } from './pdf-unmapped.ts';
 
 export type Matrix = readonly [number, number, number, number, number, number];
 
@@ -31,6 +33,7 @@ export interface Drawing {
   invisibleGlyphs: number;
   /** The glyphs that were drawn before a picture that fills the page. It hides them, unless it is transparent. */
   coveredGlyphs: number;
+  readonly glyphsByFont: Map<string, Set<Glyph>>;
 }
 
 interface OperatorList {
@@ -41,6 +44,7 @@ interface OperatorList {
 interface GraphicsState {
   readonly matrix: Matrix;
   readonly clip: Box;
+  readonly font?: string;
   readonly textMode?: number;
   readonly fillOpacity?: number;
 }
@@ -106,6 +110,7 @@ export async function readDrawing(page: PDFPageProxy): Promise<Drawing> {
     visibleGlyphs: 0,
     invisibleGlyphs: 0,
     coveredGlyphs: 0,
+    glyphsByFont: new Map(),
   };
   traceOperators(await page.getOperatorList(), OPS, getPageGeometry(page), drawing, new Set());
   return drawing;
@@ -117,8 +122,12 @@ const isInvisible = ({ textMode = FILL_TEXT_MODE, fillOpacity }: GraphicsState):
   textMode === INVISIBLE_TEXT_MODE || (textMode === FILL_TEXT_MODE && fillOpacity === 0);
 
 /** Numbers are the distances between glyphs. */
-const countGlyphs = (items: readonly unknown[]): number =>
-  items.reduce<number>((count, item) => (typeof item === 'number' ? count : count + 1), 0);
+function addGlyphs(items: readonly (Glyph | number)[], state: GraphicsState, drawing: Drawing): void {
+  const glyphs = items.filter((item) => typeof item !== 'number');
+  drawing[isInvisible(state) ? 'invisibleGlyphs' : 'visibleGlyphs'] += glyphs.length;
+  const used = memoised(drawing.glyphsByFont, state.font ?? '', () => new Set<Glyph>());
+  for (const glyph of glyphs) used.add(glyph);
+}
 
 /**
  * A picture that PDF.js does not decode is left out of the list, but the transformation that stretches the unit square for it is
@@ -204,11 +213,17 @@ function traceOperators(
           tracedPatterns,
         );
         break;
+      case OPS.setFont:
+        state = { ...state, font: operands[0] };
+        break;
       case OPS.setTextRenderingMode:
         state = { ...state, textMode: operands[0] };
         break;
       case OPS.setGState:
-        for (const [key, value] of operands[0]) if (key === 'ca') state = { ...state, fillOpacity: value };
+        for (const [key, value] of operands[0]) {
+          if (key === 'ca') state = { ...state, fillOpacity: value };
+          if (key === 'Font') state = { ...state, font: value[0] };
+        }
         break;
       case OPS.paintImageXObject:
       case OPS.paintInlineImageXObject:
@@ -222,7 +237,7 @@ function traceOperators(
       case OPS.showText:
         // Text may follow a picture in the same coordinates, but is also set in units as large as an inch.
         if (unitArea(state.matrix) > 2 * SQUARE_INCH) leaveUnitSquare();
-        drawing[isInvisible(state) ? 'invisibleGlyphs' : 'visibleGlyphs'] += countGlyphs(operands[0]);
+        addGlyphs(operands[0], state, drawing);
         isUnused = false;
         break;
       case OPS.shadingFill:

@@ -4,13 +4,19 @@
  * A picture that it should have examined and could not makes the file unreadable.
  */
 import type { PDFDocumentProxy, PDFPageProxy } from 'unpdf/pdfjs';
-import { area, type Box, type Drawing, getPageGeometry, readDrawing } from './pdf-drawing.ts';
-import { listPictureIds } from './pdf-picture-ids.ts';
-import { measurePrint } from './pdf-print.ts';
-import { encodeRaster, listPaintedIds, paintRaster, type Raster, shrinkPhoto } from './pdf-raster.ts';
+import { area, type Box, type Drawing, getPageGeometry, intersect, readDrawing } from './pdf-drawing.ts';
+import { listPictures } from './pdf-picture-ids.ts';
+import { measurePrint, type PrintMeasure } from './pdf-print.ts';
+import {
+  encodeRaster,
+  identifyDrawing,
+  listPaintedIds,
+  paintRaster,
+  type Raster,
+  shrinkPhoto,
+} from './pdf-raster.ts';
 import {
   countBodyCharacters,
-  fillsCentre,
   findRegions,
   findSmallRegions,
   isMostlyIn,
@@ -22,10 +28,12 @@ import type { TextRun } from './pdf-runs.ts';
 import {
   countPagesNeeded,
   findLetterhead,
+  isBackground,
   isBare,
   isCertainScan,
   isDensePrint,
   isScan,
+  isScannedBackground,
   isScreenshot,
   isStrip,
   isUnderText,
@@ -53,27 +61,31 @@ interface PicturePage extends PageFacts, PageRef {
   readonly hasNewPlace: boolean;
 }
 
+interface BackgroundPage extends PageRef {
+  readonly region: Region;
+  /** The pictures on the background that are judged on their own. */
+  readonly foreground: readonly Region[];
+  readonly hasNewPlace: boolean;
+}
+
 /** As a share of the page. Beside text, a smaller picture is only a figure, unless it is a strip. */
 const SCREENSHOT_MIN = 0.02;
 /** The numbers that describe paths. A glyph takes about 100, and a logo may take thousands. */
 const PATH_NUMBERS_MIN = 1_000;
 const PATH_NUMBERS_MIN_WITH_TEXT = 30_000;
-const FULL_PAGE_CHARACTERS = 1_000;
 /** Further pictures on a page are only figures. */
 const LARGEST_REGIONS = 16;
-/** There is no time to decode a watermark on every page of a long document. */
-const COVERED_PAGES_MAX = 2;
 
 /** A4 at 600 dpi. PDF.js decodes all the pictures of a page at once, so they share this. */
 const PAGE_PIXELS_MAX = 36_000_000;
 const PICTURE_PIXELS_MIN = 1_000_000;
 /** Processor time after which no further scan is decoded. */
 const DECODING_MS_MAX = 4_000;
-/** Without OCR, the time for the logos of a long document. */
+/** The time for the stationery, and without OCR for the logos, of a long document. */
 const LOGOS_MS_MAX = 1_500;
-/** After this long for the whole file, no scan is decoded, and pages that are full of text are not searched for pictures. */
+/** After this long for the whole file, no scan is decoded. */
 const FILE_MS_MAX = 8_000;
-/** Screenshots and figures are decoded until the file has taken this long. The process is stopped after 20 seconds. */
+/** Screenshots, figures and backgrounds are decoded until the file has taken this long. The process is stopped after 20 seconds. */
 const FIGURES_END_MS = 14_000;
 
 /** A certain scan need not be decoded to be reported. */
@@ -81,6 +93,9 @@ const isExamined = ({ regions, figures, print }: PicturePage): boolean =>
   [...regions, ...figures].every((region) => print.has(region) || isCertainScan(region));
 
 const toPlace = (box: Box): string => Object.values(box).map(Math.round).join();
+
+const isInForeground = (box: Box, { foreground }: BackgroundPage): boolean =>
+  foreground.some((region) => area(intersect(box, region.box)) === area(box));
 
 /** Opens the file once for each limit on pixels. */
 async function visitPages<Page extends PageRef>(
@@ -109,13 +124,13 @@ export class PdfPictures {
   readonly #pages: PicturePage[] = [];
   readonly #handedOver = new Set<Region>();
   readonly #places = new Set<string>();
-  /** The first page with a picture in each place, including icons and backgrounds. */
-  readonly #firstPages = new Map<string, PageRef>();
+  /** The backgrounds that have not been examined yet, by page number. */
+  readonly #backgrounds = new Map<number, BackgroundPage>();
+  /** By the result of `identifyDrawing`. */
+  readonly #backgroundPrint = new Map<string, PrintMeasure>();
   readonly #decodedIds = new Set<number>();
-  #storedIds: ReadonlySet<number> | undefined;
-  #hasSkippedPages = false;
+  #digests: ReadonlyMap<number, string> | undefined;
   #filledPages = 0;
-  #coveredPages = 0;
   /** How many pages the document needs for its bare pages to count as illustrations. */
   #pagesNeeded = 0;
 
@@ -129,15 +144,9 @@ export class PdfPictures {
   }
 
   /** `characters` is the length of the page's text without white space. */
-  async addPage(page: PDFPageProxy, runs: readonly TextRun[], characters: number): Promise<void> {
+  addPage(page: PDFPageProxy, drawing: Drawing, runs: readonly TextRun[], characters: number): void {
     if (characters > 0) this.#filledPages += 1;
     const { matrix, clip } = getPageGeometry(page);
-    const isLate = this.#usedMs() > FILE_MS_MAX;
-    if (isLate && characters >= FULL_PAGE_CHARACTERS && fillsCentre(runs, clip, matrix)) {
-      this.#hasSkippedPages = true;
-      return;
-    }
-    const drawing = await readDrawing(page);
     const { skipped, pathNumbers, hasPattern } = drawing;
     const hasTitle = runs.some(({ size }) => size >= TITLE_SIZE_MIN);
     const mayHaveOutlinedText =
@@ -151,8 +160,10 @@ export class PdfPictures {
     const mayHavePrint = (region: Region): boolean =>
       region.share >= SCREENSHOT_MIN || (isStrip(region) && (page.pageNumber === 1 || !region.isAtEdge));
     const found = this.#withoutTextLayer(findRegions(skipped, runs, clip, matrix), drawing);
+    const background = found.find(isBackground);
     const regions = found
       .slice(0, LARGEST_REGIONS)
+      .filter((region) => region !== background || region.characters < SCAN_CHARACTERS)
       .filter((region) => (characters === 0 || mayHavePrint(region)) && !isUnderText(region));
     const figures = this.#context.hasOcr
       ? this.#selectFigures([...found, ...findSmallRegions(skipped, runs, clip, matrix)], regions)
@@ -163,21 +174,33 @@ export class PdfPictures {
       PAGE_PIXELS_MAX / 2 ** Math.ceil(Math.log2(largePictures || 1)),
     );
     const pageRef = { number: page.pageNumber, pixelsMax };
-    for (const place of skipped.slice(0, REGIONS_MAX).map(toPlace))
-      if (!this.#firstPages.has(place)) this.#firstPages.set(place, pageRef);
+    if (background && !(this.#context.isPreview && isUnderText(background))) {
+      const isTiled = skipped.every((box) => area(box) < PAGE_SIZED_MIN * area(clip));
+      this.#backgrounds.set(page.pageNumber, {
+        ...pageRef,
+        region: background,
+        foreground: isTiled ? [] : [...regions, ...figures].filter((region) => region !== background),
+        hasNewPlace: this.#addPlaces([background]),
+      });
+    }
     if (regions.length + figures.length === 0) return;
     if (characters === 0) this.#filledPages += 1;
-    const knownPlaces = this.#places.size;
-    for (const { box } of [...regions, ...figures]) this.#places.add(toPlace(box));
     this.#pages.push({
       ...pageRef,
       characters,
       hasTitle,
       regions,
       figures,
-      hasNewPlace: this.#places.size > knownPlaces,
+      hasNewPlace: this.#addPlaces([...regions, ...figures]),
       print: new Map(),
     });
+  }
+
+  /** Returns whether one of them is new. */
+  #addPlaces(regions: readonly Region[]): boolean {
+    const knownPlaces = this.#places.size;
+    for (const { box } of regions) this.#places.add(toPlace(box));
+    return this.#places.size > knownPlaces;
   }
 
   /**
@@ -188,8 +211,7 @@ export class PdfPictures {
     const isInvisible = invisibleGlyphs > visibleGlyphs;
     if (isInvisible && invisibleGlyphs >= SCAN_CHARACTERS)
       return regions.map((region) => ({ ...region, textBoxes: [], characters: 0 }));
-    const isCovered = 2 * coveredGlyphs > visibleGlyphs && this.#coveredPages < COVERED_PAGES_MAX;
-    if (isCovered) this.#coveredPages += 1;
+    const isCovered = 2 * coveredGlyphs > visibleGlyphs;
     return isInvisible || isCovered ? regions.map((region) => ({ ...region, textBoxes: [] })) : regions;
   }
 
@@ -197,10 +219,9 @@ export class PdfPictures {
   #selectFigures(candidates: readonly Region[], regions: readonly Region[]): Region[] {
     if (regions.some(isCertainScan)) return [];
     if (candidates.length >= REGIONS_MAX) this.#context.reportUnreadable('no-text');
-    return candidates.filter((region) => {
-      const isBackground = region.share >= PAGE_SIZED_MIN || isUnderText(region);
-      return !regions.includes(region) && !isBackground;
-    });
+    return candidates.filter(
+      (region) => !regions.includes(region) && region.share < PAGE_SIZED_MIN && !isUnderText(region),
+    );
   }
 
   /** Call after the last page. */
@@ -211,6 +232,12 @@ export class PdfPictures {
     const mayHaveScan = (page: PicturePage): boolean =>
       isBare(page) || page.regions.some((region) => mayBeScan(region, this.#isReport));
     await this.#decodePages(pages.filter(mayHaveScan), open, deadlineMs);
+    // Stationery is examined once before the figures, which count as repetitions only when all stored pictures are known.
+    const stationeryEndMs = Math.max(deadlineMs, this.#usedMs() + LOGOS_MS_MAX);
+    await this.#decodeBackgrounds(
+      open,
+      (page) => this.#usedMs() < stationeryEndMs && (page.hasNewPlace || pages.length === 0),
+    );
     const remaining = pages.filter((page) => page.print.size === 0);
     if (this.#context.hasOcr) await this.#decodeFigures(remaining, open, deadlineMs);
     else {
@@ -221,7 +248,11 @@ export class PdfPictures {
       );
       if (!this.#context.isPreview) await this.#decodeScreenshots(remaining, open);
     }
-    if (this.#hasSkippedPages && !this.#context.isPreview && !this.#hasDecodedAll())
+    await this.#decodeBackgrounds(
+      open,
+      (page) => this.#usedMs() < (this.#isRepetition(page) ? deadlineMs : FIGURES_END_MS),
+    );
+    if ([...this.#backgrounds.values()].some((page) => !this.#isRepetition(page)))
       this.#context.reportUnreadable('no-text');
     for (const page of pages) {
       const scans = page.regions.filter((region) => isScan(region, page, this.#isReport));
@@ -255,23 +286,44 @@ export class PdfPictures {
     const others = pages.filter((page) => !page.hasNewPlace);
     const isSettled = (page: PicturePage): boolean => !this.#mayHideScreenshot(page);
     await this.#decodePages(withNewPlace, open, FIGURES_END_MS, isSettled);
-    if (this.#hasSkippedPages) await this.#identifyLogos(open);
     await this.#decodePages(others, open, FIGURES_END_MS, isSettled);
   }
 
-  /** Finds out which of the stored pictures are logos and backgrounds, which need no judgement without OCR. */
-  async #identifyLogos(open: PdfOpener): Promise<void> {
-    const deadlineMs = this.#usedMs() + LOGOS_MS_MAX;
-    const isWanted = (): boolean => this.#usedMs() < deadlineMs && !this.#hasDecodedAll();
-    const unjudged = new Set(this.#pages.filter((page) => !this.#isJudged(page)).map(({ number }) => number));
-    const pages = [...new Set(this.#firstPages.values())].filter(({ number }) => !unjudged.has(number));
-    await visitPages(pages, open, isWanted, async (proxy) =>
-      this.#recordDecoded(proxy, await readDrawing(proxy)),
-    );
+  async #decodeBackgrounds(open: PdfOpener, isWanted: (page: BackgroundPage) => boolean): Promise<void> {
+    await visitPages([...this.#backgrounds.values()], open, isWanted, async (proxy, page) => {
+      const whole = await readDrawing(proxy);
+      const drawing: Drawing = {
+        ...whole,
+        painted: whole.painted.filter(({ box }) => !isInForeground(box, page)),
+        skipped: whole.skipped.filter((box) => !isInForeground(box, page)),
+      };
+      await this.#examineBackground(proxy, drawing, page.region);
+      this.#backgrounds.delete(page.number);
+      await this.#recordDecoded(proxy, drawing);
+    });
   }
 
+  async #examineBackground(proxy: PDFPageProxy, drawing: Drawing, region: Region): Promise<void> {
+    const key = await identifyDrawing(proxy, drawing);
+    const known = key === null ? undefined : this.#backgroundPrint.get(key);
+    if (known && !isScannedBackground(region, known)) return;
+    const raster = await paintRaster(proxy, drawing, region.box);
+    if (raster === null) {
+      this.#context.reportUnreadable('no-text');
+      return;
+    }
+    const print = measurePrint(raster, region.box, findLetterhead(region));
+    if (key !== null) this.#backgroundPrint.set(key, print);
+    if (!isScannedBackground(region, print)) return;
+    if (this.#context.wantsPicture(true)) this.#context.readPicture(encodeRaster(raster), true);
+    else this.#context.reportUnreadable('no-text');
+  }
+
+  /** Leaves out a background that has yet to be examined. */
   async #recordDecoded(proxy: PDFPageProxy, drawing: Drawing): Promise<void> {
-    for (const id of await listPaintedIds(proxy, drawing)) this.#decodedIds.add(id);
+    const pending = this.#backgrounds.get(proxy.pageNumber);
+    const painted = drawing.painted.filter(({ box }) => !pending || isInForeground(box, pending));
+    for (const id of await listPaintedIds(proxy, { ...drawing, painted })) this.#decodedIds.add(id);
   }
 
   #hasOnlyFigures({ regions }: PicturePage): boolean {
@@ -279,12 +331,13 @@ export class PdfPictures {
   }
 
   #hasDecodedAll(): boolean {
-    this.#storedIds ??= listPictureIds(this.#bytes);
-    return this.#storedIds.size === this.#decodedIds.size && this.#storedIds.isSubsetOf(this.#decodedIds);
+    this.#digests ??= listPictures(this.#bytes);
+    const decoded = new Set([...this.#decodedIds].map((id) => this.#digests?.get(id)));
+    return !decoded.has(undefined) && [...this.#digests.values()].every((digest) => decoded.has(digest));
   }
 
   /** The page can only show pictures that were examined on other pages. */
-  #isRepetition(page: PicturePage): boolean {
+  #isRepetition(page: PicturePage | BackgroundPage): boolean {
     return !page.hasNewPlace && this.#hasDecodedAll();
   }
 

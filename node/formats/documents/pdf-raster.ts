@@ -74,6 +74,21 @@ export async function listPaintedIds(page: PDFPageProxy, drawing: Drawing): Prom
   return pictures.map((picture) => Number.parseInt(picture?.ref ?? '0', 10));
 }
 
+/** Equal for pages that show the same stored pictures in the same way. Null if a picture is inline or was not decoded. */
+export async function identifyDrawing(
+  page: PDFPageProxy,
+  { painted, skipped }: Drawing,
+): Promise<string | null> {
+  const layers = await Promise.all(
+    painted.map(async ({ source, matrix, box }) => ({
+      ref: (await resolvePicture(page, source))?.ref,
+      matrix,
+      box,
+    })),
+  );
+  return layers.every(({ ref }) => ref) ? JSON.stringify([layers, skipped]) : null;
+}
+
 /** Keeps every second pixel in each direction if it is large. */
 export function shrinkPhoto(raster: Raster): Raster {
   if (raster.pixels.length <= PHOTO_PIXELS_MAX) return raster;

@@ -90,13 +90,6 @@ export function findSmallRegions(
   return small.length === pictures.length ? [] : findRegions(small, runs, page, pageMatrix);
 }
 
-/** Whether text runs through the middle third of the page, which a page-sized scan would cover. */
-export function fillsCentre(runs: readonly TextRun[], page: Box, pageMatrix: Matrix): boolean {
-  const centre = { ...page, top: page.bottom / 3, bottom: (2 * page.bottom) / 3 };
-  const covered = runs.reduce((sum, run) => sum + area(intersect(placeRun(run, pageMatrix), centre)), 0);
-  return covered >= BACKGROUND_TEXT_MIN * area(centre);
-}
-
 const isPhrase = (text: string): boolean => text.length > 3;
 export const isMostlyIn = (inner: Box, outer: Box): boolean =>
   area(intersect(inner, outer)) > area(inner) / 2;

@@ -36,14 +36,25 @@ const SCREENSHOT_PRINT_MIN = 0.015;
 const PRINT_MIN = 0.02;
 /** For a picture that is not page-sized. The labels of a chart take up less. */
 const SHEET_PRINT_MIN = 0.05;
+/** About ten lines. A column of names on stationery, or a word as a watermark, takes up less. */
+const BACKGROUND_PRINT_MAX = 0.1;
 const DENSE_PRINT_MIN = 0.25;
 
 const textShare = ({ box, textBoxes }: Region): number =>
   textBoxes.reduce((sum, text) => sum + area(text), 0) / area(box);
 
-/** A background. */
 export const isUnderText = (region: Region): boolean =>
   region.characters >= SCAN_CHARACTERS && textShare(region) >= BACKGROUND_TEXT_MIN;
+
+/** Stationery, a watermark or a scan, which only its pixels tell apart. */
+export const isBackground = (region: Region): boolean =>
+  region.share >= PAGE_SIZED_MIN &&
+  !isCertainScan(region) &&
+  (region.characters >= SCAN_CHARACTERS || textShare(region) >= BACKGROUND_TEXT_MIN);
+
+/** `print` includes what lies under the text, which may say something else. */
+export const isScannedBackground = (region: Region, print: PrintMeasure): boolean =>
+  print.share >= Math.min(BACKGROUND_PRINT_MAX, PRINT_MIN + 2 * textShare(region));
 
 export const isCertainScan = ({ share, characters }: Region): boolean =>
   share >= PAGE_SIZED_MIN && characters === 0;

@@ -1,11 +1,13 @@
 /** Reads a PDF with PDF.js: pages, form fields, annotations, bookmarks and attached files. Nothing is executed. */
 import type { PDFDocumentProxy } from 'unpdf/pdfjs';
 import { Lock } from '#domain/kernel/lock.ts';
+import { readDrawing } from './pdf-drawing.ts';
 import { isGarbled } from './pdf-garbled.ts';
 import { readSpacedLines } from './pdf-letter-spacing.ts';
 import { PageWriter } from './pdf-page-writer.ts';
 import { PdfPictures } from './pdf-pictures.ts';
 import { type Annotation, joinLines, joinRuns, readTextRuns } from './pdf-runs.ts';
+import { hasUnmappedWord } from './pdf-unmapped.ts';
 import { type ReaderContext, tryRead, UnreadableError } from './reader-context.ts';
 
 /** PDF.js skips what it cannot decode, and says so only in these warnings. */
@@ -68,6 +70,7 @@ async function withDocument(
     data: new Uint8Array(bytes), // A copy, since PDF.js takes ownership of the buffer.
     maxImageSize: pixelsMax,
     verbosity: VerbosityLevel.WARNINGS,
+    fontExtraProperties: true,
     useWasm: false,
     useSystemFonts: false,
     BinaryDataFactory: class {
@@ -109,8 +112,10 @@ async function readContent(
       if (!context.isPreview) spacedLines += await readSpacedLines(page, runs);
       for (const { fileId } of annotations) if (fileId) attachmentIds.add(fileId);
       const visible = joinRuns(runs).replace(/\s+/g, '');
-      if (isGarbled(runs)) context.reportUnreadable('no-text');
-      await pictures.addPage(page, runs, visible.length);
+      const drawing = await readDrawing(page);
+      if (isGarbled(runs) || (await hasUnmappedWord(page, runs, drawing.glyphsByFont)))
+        context.reportUnreadable('no-text');
+      pictures.addPage(page, drawing, runs, visible.length);
       hasText ||= visible !== '';
       page.cleanup();
     }

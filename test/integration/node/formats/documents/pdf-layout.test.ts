@@ -127,6 +127,10 @@ describe('pictures', () => {
     'transparent-text-layer',
     'text-layer-under-scan',
     'text-layer-on-pasted-scan',
+    'scan-after-watermarks',
+    'scan-under-text',
+    'tiles-under-text',
+    'scan-in-place-of-stationery',
   ])
     it(`reports ${name}`, async () => assert.deepEqual((await read(load(name))).causes, ['no-text']));
 
@@ -144,7 +148,7 @@ describe('pictures', () => {
   ])
     it(`does not take ${name} for a scan`, async () => assert.deepEqual((await read(load(name))).causes, []));
 
-  for (const name of ['scan-with-stamp', 'scan-with-note', 'jpeg-screenshot'])
+  for (const name of ['scan-with-stamp', 'scan-with-note', 'scan-under-text', 'jpeg-screenshot'])
     it(`reports ${name} if its picture cannot be decoded`, async () => {
       const pdf = load(name);
       const start = pdf.indexOf('\xff\xd8\xff', 0, 'latin1');
@@ -163,6 +167,7 @@ describe('pictures', () => {
     screenshot: ['illustration'],
     'footer-picture': ['figure'],
     'screenshot-in-report': ['illustration'],
+    'screenshot-on-stationery': ['illustration'],
     strip: ['figure'],
     'sparse-print': ['illustration'],
     'logo-in-report': ['figure'],
@@ -194,7 +199,7 @@ describe('pictures', () => {
   it('reports figures for which there was no time', async (t) => {
     t.mock.method(process, 'cpuUsage', () => ({ user: 15_000_000, system: 0 }));
     assert.deepEqual(await collect(load('rows-in-report')), ['no-text']);
-    assert.deepEqual(await collect(load('rows-in-report'), false), ['no-text']);
+    assert.deepEqual(await collect(load('screenshot-in-report'), false), ['no-text']);
   });
 
   for (const [name, usedMs, expected] of [
@@ -203,11 +208,12 @@ describe('pictures', () => {
     ['emblem-in-report', 9_000, []],
     ['long-report', 15_000, []],
     ['long-report-on-stationery', 15_000, []],
-    ['screenshot-in-long-report', 9_000, ['no-text']],
+    ['screenshot-in-long-report', 9_000, ['illustration']],
+    ['screenshot-in-long-report', 15_000, ['no-text']],
+    ['scan-in-place-of-stationery', 15_000, ['page']],
   ] as const)
     it(`misses no screenshot and accepts logos without OCR: ${name} after ${usedMs} ms`, async (t) => {
-      let calls = 0;
-      t.mock.method(process, 'cpuUsage', () => ({ user: ++calls > 3 ? usedMs * 1000 : 0, system: 0 }));
+      t.mock.method(process, 'cpuUsage', () => ({ user: usedMs * 1000, system: 0 }));
       assert.deepEqual(await collect(load(name), false), expected);
     });
 
@@ -216,6 +222,19 @@ describe('pictures', () => {
     const start = pdf.indexOf('\xff\xd8\xff', 0, 'latin1');
     assert.deepEqual(await collect(pdf.fill(0, start, start + 600), false), ['no-text']);
   });
+
+  for (const [name, expected] of Object.entries({
+    'merged-letters': [],
+    'scan-in-place-of-stationery': ['no-text'],
+  }))
+    it(`accepts only copies of a background when there is no time to decode them all: ${name}`, async (t) => {
+      let usedMs = 15_000;
+      t.mock.method(process, 'cpuUsage', () => {
+        usedMs += 400;
+        return { user: usedMs * 1000, system: 0 };
+      });
+      assert.deepEqual(await collect(load(name), false), expected);
+    });
 
   it('finds a screenshot among many larger pictures without OCR', async () =>
     assert.deepEqual(await collect(load('screenshot-after-photos'), false), ['illustration']));
@@ -228,11 +247,11 @@ describe('pictures', () => {
 
   for (const [name, expected] of Object.entries({
     'long-report': ['figure'],
-    'rows-in-long-report': ['figure', 'no-text'],
+    'rows-in-long-report': ['figure', 'figure'],
+    'inline-rows-in-long-report': ['figure', 'figure'],
   }))
-    it(`knows whether the pages that were not searched have other pictures in ${name}`, async (t) => {
-      let calls = 0;
-      t.mock.method(process, 'cpuUsage', () => ({ user: ++calls > 3 ? 9_000_000 : 0, system: 0 }));
+    it(`searches every page of ${name} for pictures, even when time is short`, async (t) => {
+      t.mock.method(process, 'cpuUsage', () => ({ user: 9_000_000, system: 0 }));
       assert.deepEqual(await collect(load(name)), expected);
     });
 });

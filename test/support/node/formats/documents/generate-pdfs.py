@@ -122,7 +122,11 @@ write('text-on-background', [picture(photo), *prose(30, 650), text(60, 100, 'Hid
 watermark = Image.new('LA', scan.size, (255, 0))
 watermark.paste((200, 90), (200, 400, 600, 600))
 watermark.save('watermark.png')
-write('watermark', *[[*prose(30, 650), lambda pdf: pdf.drawImage('watermark.png', 0, 0, WIDTH, HEIGHT, mask='auto')]] * 4)
+watermarked = [*prose(30, 650), lambda pdf: pdf.drawImage('watermark.png', 0, 0, WIDTH, HEIGHT, mask='auto')]
+write('watermark', *[watermarked] * 4)
+write('scan-after-watermarks', *[watermarked] * 4, [*prose(30, 650), picture('scan.jpg')])
+write('scan-under-text', [picture('scan.jpg'), *misread])
+write('tiles-under-text', [*tiles(5, 7), *prose(30, 650)])
 write('cover', [picture(photo), text(60, 600, 'Annual report', 36)], prose(20))
 write('cover-beside-title', [picture(photo, 60, 60, 475, 400), text(60, 600, 'Annual report', 36)], prose(20))
 write('slides', *[[picture(photo), text(60, 780, f'Topic {slide}', 28)] for slide in range(3)])
@@ -185,7 +189,12 @@ write('rows-in-long-report', *[[logo, *prose(40)]] * 8, [logo, *prose(40), pictu
 icon = picture(photo.resize((60, 60)), 500, 780, 40, 40)
 stationery = [[picture(letterhead), icon, *prose(40)]] * 9
 write('long-report-on-stationery', *stationery)
-write('screenshot-in-long-report', *stationery, [*prose(40), picture('screenshot.jpg', 60, 140, 400, 100)])
+write('screenshot-in-long-report', *stationery, [*prose(30), picture('screenshot.jpg', 60, 140, 400, 100)])
+write('letter-on-stationery', [picture(letterhead), *prose(40)])
+subprocess.run(['pdfunite', *['letter-on-stationery.pdf'] * 9, 'merged-letters.pdf'], check=True)
+write('scan-in-place-of-stationery', *stationery, [picture('scan.jpg'), icon, *prose(40)])
+write('screenshot-on-stationery', [picture(letterhead), *prose(20), picture(scan.crop((60, 250, 560, 600)), 60, 150, 320, 224)])
+write('inline-rows-in-long-report', *[[logo, *prose(40)]] * 8, [logo, *prose(40), lambda pdf: pdf.addLiteral(inline)])
 write('emblem-in-report', *[[*prose(8), picture(photo, 200, 300, 150, 150)]] * 9)
 write('jpeg-screenshot-in-report', *[prose(8)] * 8, [*prose(8), picture('screenshot.jpg', 60, 400, 400, 100)])
 thumbnails = [picture(photo.resize((60, 60)), 20 + 140 * (n % 4), 200 + 120 * (n // 4), 125, 105) for n in range(16)]
