@@ -35,7 +35,7 @@ async function idleMb(gateway: Gateway): Promise<number> {
 async function idleMbWithWebmail(): Promise<number> {
   const webmail = { builtIn: true, address: '127.0.0.1', port: await freePort(), linkPort: await freePort() };
   await using gateway = await benchGateway(NO_NEXT_HOP, protectedBy('smime'), { webmail });
-  await serversInSync(gateway, ['test-gateway']);
+  await serversInSync(gateway, ['built-in-test-gateway']);
   return await idleMb(gateway);
 }
 
