@@ -16,6 +16,7 @@ export const INSTALLED = {
   e2fsprogs: ['/sbin/mke2fs'],
   'etcd-server': ['/usr/bin/etcd'],
   'firefox-esr': ['firefox-esr'],
+  'fonts-dejavu-core': ['/usr/share/fonts/truetype/dejavu/DejaVuSerif.ttf'],
   'g++': ['c++', 'cc'],
   git: ['git'],
   gnupg: ['gpg', 'gpgconf'],

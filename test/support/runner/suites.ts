@@ -71,6 +71,7 @@ export const SUITES: readonly Suite[] = [
       'acl',
       'actionlint',
       'c-icap',
+      'fonts-dejavu-core',
       'libc-icap-mod-virus-scan',
       'rspamd',
       'gnupg1',
