@@ -1,5 +1,6 @@
 /** P13 and P14: the memory of an idle gateway, and its additional peak while large messages are signed and encrypted. */
 import { setTimeout as wait } from 'node:timers/promises';
+import { STARTUP_CHECK_INTERVALS_MS } from '#node/platform/runtime/idle-memory.ts';
 import { freePort } from '#test/support/free-port.ts';
 import { serversInSync } from '#test/support/gateway/built-in-webmail.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
@@ -12,14 +13,15 @@ import {
   protectedBy,
   SENDER,
 } from './bench-gateway.ts';
-import { type BenchRow, figureOf, rowOf } from './bench-row.ts';
+import { type BenchRow, figureOf, inRounds, rowOf } from './bench-row.ts';
 import { peakMb, resetPeak, residentMb, treeMb } from './process-memory.ts';
 import { KB, MB, messageOf, textEntity } from './sample-messages.ts';
-import { scaled } from './scale.ts';
+import { ROUNDS, scaled } from './scale.ts';
 import { repeated, sendLoad, timedSink } from './timed-load.ts';
 
 const AT_ONCE = 8;
-const SETTLE_MS = 5000; // Long enough for all startup work to finish.
+/** Each process releases what its start has left behind at one of these checks. Until then, it is not idle. */
+const SETTLE_MS = STARTUP_CHECK_INTERVALS_MS.reduce((sum, ms) => sum + ms, 2000);
 
 const largest = (values: Map<string, number>): [string, number] =>
   [...values].reduce((a, b) => (b[1] > a[1] ? b : a));
@@ -44,7 +46,7 @@ export async function bench(): Promise<BenchRow[]> {
   using sink = await timedSink();
   await using gateway = await benchGateway(sink.port, protectedBy('smime'));
   await importPartner(gateway);
-  const idlePss = await idleMb(gateway);
+  const idlePss = await inRounds(ROUNDS, () => idleMb(gateway));
   const pids = processesOf(gateway);
 
   /** The peak of each process while this many messages of this size are processed. */
@@ -75,7 +77,7 @@ export async function bench(): Promise<BenchRow[]> {
       [mb],
     ),
     rowOf('P13', 'peak for a 100 MB message, against a 50 MB message', 'MB', [{ product, anchor }]),
-    figureOf('P14', 'idle, PSS of all processes', 'MB', [idlePss]),
+    figureOf('P14', 'idle, PSS of all processes', 'MB', idlePss),
     figureOf('P14', 'idle with webmail, PSS of all processes', 'MB', [withWebmail]),
   ];
 }
