@@ -2,11 +2,10 @@
 import { spawn } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { freePort } from '#test/support/free-port.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { POSTFIX_ENV } from './mail-load.ts';
 import type { Peer } from './peer-haraka.ts';
@@ -14,7 +13,9 @@ import type { Peer } from './peer-haraka.ts';
 const SELECTOR = 'opendkim';
 const START_MS = 30_000;
 
-export interface OpenDkimPeer extends Peer {
+export interface OpenDkimPeer extends Omit<Peer, 'port'> {
+  /** Over TCP, each message would wait for a delayed acknowledgement. */
+  readonly socketPath: string;
   /** The public key's TXT record. */
   readonly zoneLine: string;
 }
@@ -22,7 +23,8 @@ export interface OpenDkimPeer extends Peer {
 export async function openDkimPeer(domain: string): Promise<OpenDkimPeer> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-bench-opendkim-'));
   const { publicKey, privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-  const port = await freePort();
+  const socketPath = join(folder, 'milter');
+  chmodSync(folder, 0o755); // For Postfix's user.
   writeFileSync(join(folder, 'key.pem'), privateKey.export({ type: 'pkcs1', format: 'pem' }), {
     mode: 0o600,
   });
@@ -35,7 +37,8 @@ Domain ${domain}
 Selector ${SELECTOR}
 KeyFile ${join(folder, 'key.pem')}
 RequireSafeKeys no
-Socket inet:${port}@127.0.0.1
+UMask 000
+Socket local:${socketPath}
 `,
   );
   const child = spawn('opendkim', ['-f', '-x', join(folder, 'opendkim.conf')], {
@@ -50,13 +53,13 @@ Socket inet:${port}@127.0.0.1
   };
   process.once('exit', stop);
   await until(
-    () => isListening({ host: '127.0.0.1', port }),
+    () => isListening({ path: socketPath }),
     START_MS,
     () => 'OpenDKIM does not listen',
   );
   const record = `v=DKIM1; k=rsa; p=${publicKey.export({ type: 'spki', format: 'der' }).toString('base64')}`;
   return {
-    port,
+    socketPath,
     pid: child.pid!,
     zoneLine: `${SELECTOR}._domainkey.${domain}. 3600 IN TXT ${record.replace(/.{1,255}/g, '"$&" ').trim()}`,
     [Symbol.asyncDispose]: async () => stop(),

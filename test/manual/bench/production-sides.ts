@@ -114,7 +114,7 @@ export async function postfixWithFilter(around: Surroundings): Promise<Side> {
     "sed -n '/^$/q; /^Content-\\|^MIME-Version/!p' in.$$; " +
     `openssl cms -sign -signer "${sender}.pem" -inkey "${sender}.key" -md sha256 | ` +
     `openssl cms -encrypt -aes256 -recip "${people.folder}/$4.pem"`;
-  const settings = `${tlsSettings(ca)}non_smtpd_milters = inet:127.0.0.1:${milter.port}\n`;
+  const settings = `${tlsSettings(ca)}non_smtpd_milters = unix:${milter.socketPath}\n`;
   const postfix = cleanup.use(await postfixPeer(sinkPort, { smime: filter }, settings));
   return {
     name: 'Postfix',
