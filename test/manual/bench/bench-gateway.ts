@@ -6,7 +6,10 @@ import type { MessagePage } from '#node/admin/features/mail/messages/cluster-tra
 import type { MessageRow } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { mailAuthority } from './mail-authority.ts';
+
+const TRACE_MS = 30_000;
 
 export const SENDER = 'alice@example.org';
 export const PARTNER = 'bob@partner.example';
@@ -93,9 +96,18 @@ export async function importPartner(gateway: Gateway): Promise<void> {
   for (const name of ['ca.pem', 'bob.pem']) await importFile(gateway, ca.at(name));
 }
 
-/** The trace of the latest message, which shows what was done to it. */
-export const latestMessage = async ({ admin }: Gateway): Promise<MessageRow> =>
-  (await admin.query<MessagePage>('mails.list', { limit: 1 })).rows[0]!;
+/** The trace of the latest message. Traces are written in batches, so a message can arrive before its trace has the decision. */
+export async function latestMessage({ admin }: Gateway, recipient?: string): Promise<MessageRow> {
+  let row: MessageRow | undefined;
+  async function isDecided(): Promise<boolean> {
+    [row] = (await admin.query<MessagePage>('mails.list', { limit: 1 })).rows;
+    const outcome = row?.outcomes[0];
+    if (!outcome?.rule) return false;
+    return recipient === undefined || outcome.recipient === recipient;
+  }
+  await until(isDecided, TRACE_MS, () => `the latest trace is ${JSON.stringify(row)}`);
+  return row!;
+}
 
 /** A gateway's processes by name. The supervisor is `start`. */
 export function processesOf(gateway: Pick<Gateway, 'process'>): Map<string, number> {

@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { dkimVerdicts } from '#test/system/gateway/mail-verifier.ts';
 import { TlsClient } from './bare-smtp.ts';
+import { latestMessage } from './bench-gateway.ts';
 import { assertTransport } from './production-settings.ts';
 import type { Side, Surroundings } from './production-sides.ts';
 import { messageOf } from './sample-messages.ts';
@@ -79,6 +80,14 @@ export class Traffic {
     const sent = withoutSpace(lastBody(entity.toString('latin1')));
     const isIntact = sent !== '' && withoutSpace(opened.toString('latin1')).includes(sent);
     assert.ok(isIntact, `${this.side.name}: the content is damaged:\n${opened.subarray(0, 3000)}`);
+  }
+
+  /** Checks which rule a gateway applied to the single message that was sent last. */
+  async assertRule(rule: string): Promise<void> {
+    const [gateway] = this.side.gateways;
+    if (!gateway) return;
+    const { outcomes } = await latestMessage(gateway, this.#sink.arrivals[0]!.to[0]);
+    assert.equal(outcomes[0]?.rule, rule);
   }
 
   #address(entity: Buffer): AddressedMessage {

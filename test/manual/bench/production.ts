@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import { createSecureContext } from 'node:tls';
 import { poll } from '#node/platform/runtime/poll.ts';
-import { latestMessage } from './bench-gateway.ts';
 import { alternate, type BenchRow, figureOf, inRounds, rateRow, rowOf } from './bench-row.ts';
 import { mailAuthority } from './mail-authority.ts';
 import { withPdf, withPhotos, withVideo, withWordFile } from './ordinary-files.ts';
@@ -48,16 +47,11 @@ async function mixContents(): Promise<Map<number, Content>> {
   ]);
 }
 
-/** Checks which rule a gateway applied to the latest message. */
-async function assertRule({ gateways: [gateway] }: Side, rule: string): Promise<void> {
-  if (gateway) assert.equal((await latestMessage(gateway)).outcomes[0]?.rule, rule);
-}
-
 /** Opens a sample, and checks that `health` reads each readable kind to its last line. */
 async function checkSamples(traffic: Traffic, samples: Iterable<Content>): Promise<void> {
   for (const { entity, rule } of samples) {
     await (entity.length > OPENED_BYTES_MAX ? traffic.send([entity]) : traffic.sendAndOpen(entity));
-    await assertRule(traffic.side, rule);
+    await traffic.assertRule(rule);
   }
   const withHealthData = [
     letterEntity(20 * KB, HEALTH_DATA),
@@ -66,7 +60,7 @@ async function checkSamples(traffic: Traffic, samples: Iterable<Content>): Promi
   ];
   for (const entity of withHealthData) {
     await traffic.send([Buffer.from(entity, 'latin1')]);
-    await assertRule(traffic.side, HEALTH_RULE);
+    await traffic.assertRule(HEALTH_RULE);
   }
 }
 
