@@ -28,10 +28,6 @@ const PHOTO_ROW = 'production, a photo of 3 megapixels: CPU time per message';
 const IDLE_ROW = 'idle, PSS of all processes';
 const relayRow = (size: string): string => `relay with STARTTLS, ${size}, against Postfix`;
 
-/** The parts that need the production benchmark, and what they say until the scorecard has its results. */
-const PRODUCTION_PARTS = ['production', 'headline', 'rates'];
-const NOT_MEASURED = 'The figures with production settings have not been measured yet.';
-
 const TABLES: Readonly<Record<string, readonly Result[]>> = {
   production: [
     { title: 'S/MIME, mixed sizes', row: ALONE_ROW, benchmark: 'production', baseline: PEER_NAME },
@@ -209,7 +205,6 @@ function formatHeadline(scorecard: string): string {
 }
 
 function formatPart(scorecard: string, name: string): string {
-  if (PRODUCTION_PARTS.includes(name) && !scorecard.includes('| production, ')) return NOT_MEASURED;
   if (name === 'headline') return formatHeadline(scorecard);
   const results = TABLES[name];
   if (results !== undefined) return formatTable(scorecard, results);
