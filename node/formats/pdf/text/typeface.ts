@@ -52,6 +52,7 @@ const SCRIPTS = [
 ].map((script) => `noto-sans-${script}`);
 const EAST_ASIA = ['noto-sans-sc', 'noto-sans-kr'];
 const SYMBOLS = ['noto-sans-symbols', 'noto-sans-symbols-2', 'noto-sans-math'];
+const WITHOUT_BOLD = ['noto-sans-symbols-2', 'noto-sans-math'];
 const EMOJI = 'noto-emoji';
 const FAMILY_ORDER = [...TEXT, ...SCRIPTS, 'noto-serif-tibetan', ...SYMBOLS, ...EAST_ASIA, EMOJI];
 const KOREAN_FIRST = [...TEXT, 'noto-sans-kr'];
@@ -88,9 +89,8 @@ function hasItalic(slice: FontSlice): boolean {
 function readSlice(slice: FontSlice, bold: boolean, italic: boolean): NodeBuffer {
   const folder = dirname(require.resolve(`@fontsource/${slice.family}/unicode.json`));
   const style = italic ? 'italic' : 'normal';
-  return readFileSync(
-    join(folder, 'files', `${slice.family}-${slice.slice}-${bold ? 700 : 400}-${style}.woff`),
-  );
+  const weight = bold && !WITHOUT_BOLD.includes(slice.family) ? 700 : 400;
+  return readFileSync(join(folder, 'files', `${slice.family}-${slice.slice}-${weight}-${style}.woff`));
 }
 
 function loadRanges(name: string): Ranges {
