@@ -17,6 +17,7 @@ export const INSTALLED = {
   'etcd-server': ['/usr/bin/etcd'],
   'firefox-esr': ['firefox-esr'],
   'fonts-dejavu-core': ['/usr/share/fonts/truetype/dejavu/DejaVuSerif.ttf'],
+  'fonts-urw-base35': ['/usr/share/fonts/opentype/urw-base35/NimbusSans-Regular.otf'], // Poppler's Helvetica.
   'g++': ['c++', 'cc'],
   git: ['git'],
   gnupg: ['gpg', 'gpgconf'],

@@ -21,6 +21,7 @@ const CRYPTO = ['openssl', 'gnupg', 'gpg-agent'] as const;
 const COMMON = [
   ...CRYPTO,
   'chromium',
+  'fonts-urw-base35',
   'g++',
   'git',
   'haproxy',
