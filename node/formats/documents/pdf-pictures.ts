@@ -1,10 +1,11 @@
 /**
  * Examines the pictures of a PDF in two passes. The first finds their places while the text is read. The second decodes those
- * that their places do not settle, and hands over the scans and screenshots. With OCR, it hands over every picture but a background.
+ * that their places do not settle, and hands over the scans and screenshots. With OCR, it hands over every picture but a blank background.
  * A picture that it should have examined and could not makes the file unreadable.
  */
 import type { PDFDocumentProxy, PDFPageProxy } from 'unpdf/pdfjs';
 import { area, type Box, type Drawing, getPageGeometry, intersect, readDrawing } from './pdf-drawing.ts';
+import { mayHaveInlinePictures } from './pdf-inline-pictures.ts';
 import { listPictures } from './pdf-picture-ids.ts';
 import { measurePrint, type PrintMeasure } from './pdf-print.ts';
 import {
@@ -28,6 +29,7 @@ import type { TextRun } from './pdf-runs.ts';
 import {
   countPagesNeeded,
   findLetterhead,
+  hasBodyPrint,
   isBackground,
   isBare,
   isCertainScan,
@@ -55,7 +57,7 @@ interface PageRef {
 }
 
 interface PicturePage extends PageFacts, PageRef {
-  /** The pictures that are too small for `regions`, or too many. Without OCR, only those that may be screenshots. */
+  /** The pictures that are too small for `regions`, too many, or under text. Without OCR, only those that may be screenshots. */
   readonly figures: readonly Region[];
   /** No earlier page has a picture in one of the same places. */
   readonly hasNewPlace: boolean;
@@ -130,6 +132,7 @@ export class PdfPictures {
   readonly #backgroundPrint = new Map<string, PrintMeasure>();
   readonly #decodedIds = new Set<number>();
   #digests: ReadonlyMap<number, string> | undefined;
+  #mayHaveInlinePictures: boolean | undefined;
   #filledPages = 0;
   /** How many pages the document needs for its bare pages to count as illustrations. */
   #pagesNeeded = 0;
@@ -165,9 +168,19 @@ export class PdfPictures {
       .slice(0, LARGEST_REGIONS)
       .filter((region) => region !== background || region.characters < SCAN_CHARACTERS)
       .filter((region) => (characters === 0 || mayHavePrint(region)) && !isUnderText(region));
-    const figures = this.#context.hasOcr
+    const isTiled = skipped.every((box) => area(box) < PAGE_SIZED_MIN * area(clip));
+    const candidates = this.#context.hasOcr
       ? this.#selectFigures([...found, ...findSmallRegions(skipped, runs, clip, matrix)], regions)
-      : found.slice(LARGEST_REGIONS).filter((region) => mayHavePrint(region) && mayBeScreenshot(region));
+      : found.filter(
+          (region, index) =>
+            (index >= LARGEST_REGIONS || isUnderText(region)) &&
+            mayHavePrint(region) &&
+            mayBeScreenshot(region),
+        );
+    // A background is examined as a whole, with its tiles. A preview needs no picture that lies under text.
+    const isLeftOut = (region: Region): boolean =>
+      region.share >= PAGE_SIZED_MIN || (background !== undefined && isTiled) || this.#context.isPreview;
+    const figures = candidates.filter((region) => !(isUnderText(region) && isLeftOut(region)));
     const largePictures = skipped.filter((box) => area(box) >= SCREENSHOT_MIN * area(clip)).length;
     const pixelsMax = Math.max(
       PICTURE_PIXELS_MIN,
@@ -175,7 +188,6 @@ export class PdfPictures {
     );
     const pageRef = { number: page.pageNumber, pixelsMax };
     if (background && !(this.#context.isPreview && isUnderText(background))) {
-      const isTiled = skipped.every((box) => area(box) < PAGE_SIZED_MIN * area(clip));
       this.#backgrounds.set(page.pageNumber, {
         ...pageRef,
         region: background,
@@ -219,9 +231,7 @@ export class PdfPictures {
   #selectFigures(candidates: readonly Region[], regions: readonly Region[]): Region[] {
     if (regions.some(isCertainScan)) return [];
     if (candidates.length >= REGIONS_MAX) this.#context.reportUnreadable('no-text');
-    return candidates.filter(
-      (region) => !regions.includes(region) && region.share < PAGE_SIZED_MIN && !isUnderText(region),
-    );
+    return candidates.filter((region) => !regions.includes(region) && region.share < PAGE_SIZED_MIN);
   }
 
   /** Call after the last page. */
@@ -314,9 +324,20 @@ export class PdfPictures {
     }
     const print = measurePrint(raster, region.box, findLetterhead(region));
     if (key !== null) this.#backgroundPrint.set(key, print);
-    if (!isScannedBackground(region, print)) return;
-    if (this.#context.wantsPicture(true)) this.#context.readPicture(encodeRaster(raster), true);
+    if (!isScannedBackground(region, print)) this.#handOverStationery(raster, region, print);
+    else if (this.#context.wantsPicture(true)) this.#context.readPicture(encodeRaster(raster), true);
     else this.#context.reportUnreadable('no-text');
+  }
+
+  /** `print` is what lies outside the letterhead. */
+  #handOverStationery(raster: Raster, region: Region, print: PrintMeasure): void {
+    if (this.#context.isPreview) return;
+    if (hasBodyPrint(region, print)) this.#context.readPicture(encodeRaster(raster), false);
+    else if (this.#context.hasOcr) {
+      const { share, isPhoto } = measurePrint(raster, region.box, []);
+      if (share > 0 || isPhoto)
+        this.#context.readFigure(encodeRaster(isPhoto ? shrinkPhoto(raster) : raster));
+    }
   }
 
   /** Leaves out a background that has yet to be examined. */
@@ -338,7 +359,9 @@ export class PdfPictures {
 
   /** The page can only show pictures that were examined on other pages. */
   #isRepetition(page: PicturePage | BackgroundPage): boolean {
-    return !page.hasNewPlace && this.#hasDecodedAll();
+    if (page.hasNewPlace || !this.#hasDecodedAll()) return false;
+    this.#mayHaveInlinePictures ??= mayHaveInlinePictures(this.#bytes);
+    return !this.#mayHaveInlinePictures;
   }
 
   /** A picture that was not decoded is not assumed to be harmless. */
@@ -354,7 +377,6 @@ export class PdfPictures {
       (region) =>
         !page.print.has(region) &&
         (this.#isReport ? mayBeScreenshot(region) : !region.isAtEdge) &&
-        region.characters < SCAN_CHARACTERS &&
         !isCertainScan(region),
     );
   }
@@ -384,10 +406,7 @@ export class PdfPictures {
       }
       const raster = this.#needsPixels(region, page) ? await paintRaster(proxy, drawing, region.box) : null;
       if (raster === null) continue;
-      page.print.set(
-        region,
-        measurePrint(raster, region.box, [...region.textBoxes, ...findLetterhead(region)]),
-      );
+      page.print.set(region, measurePrint(raster, region.box, findLetterhead(region)));
       if (this.#handOver(region, page, raster)) handedOver.push(region);
     }
     if (this.#isJudged(page)) await this.#recordDecoded(proxy, drawing);
@@ -396,7 +415,7 @@ export class PdfPictures {
   #needsPixels(region: Region, page: PicturePage): boolean {
     if (isCertainScan(region)) return this.#context.wantsPicture(true);
     if (isBare(page) || mayBeScan(region, this.#isReport)) return true;
-    return (this.#context.hasOcr || region.characters < SCAN_CHARACTERS) && this.#context.wantsPicture(false);
+    return this.#context.wantsPicture(false);
   }
 
   /** Returns whether that covers the smaller pictures on it. In a photo, OCR would miss them more easily. */

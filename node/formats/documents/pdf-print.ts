@@ -22,20 +22,20 @@ export interface PrintMeasure {
   readonly isPhoto: boolean;
 }
 
-/** `box` is the raster's place on the page. What lies under `textBoxes` is left out. */
-export function measurePrint(raster: Raster, box: Box, textBoxes: readonly Box[]): PrintMeasure {
+/** `box` is the raster's place on the page. What lies in the `ignored` boxes is left out. */
+export function measurePrint(raster: Raster, box: Box, ignored: readonly Box[]): PrintMeasure {
   const side = Math.max(BLOCK_PIXELS_MIN, Math.ceil(Math.max(raster.width, raster.height) / BLOCKS_PER_SIDE));
   const columns = Math.floor(raster.width / side);
   const rows = Math.floor(raster.height / side);
   const blocks = new Uint8Array(columns * rows);
   const toBlocks = (points: number, count: number): number =>
     Math.min(count, Math.max(0, (points * raster.scale) / side));
-  for (const text of textBoxes.filter((textBox) => area(textBox) > 0)) {
-    const left = Math.floor(toBlocks(text.left - box.left, columns));
-    const right = Math.ceil(toBlocks(text.right - box.left, columns));
+  for (const part of ignored.filter((candidate) => area(candidate) > 0)) {
+    const left = Math.floor(toBlocks(part.left - box.left, columns));
+    const right = Math.ceil(toBlocks(part.right - box.left, columns));
     for (
-      let row = Math.floor(toBlocks(text.top - box.top, rows));
-      row < toBlocks(text.bottom - box.top, rows);
+      let row = Math.floor(toBlocks(part.top - box.top, rows));
+      row < toBlocks(part.bottom - box.top, rows);
       row += 1
     )
       blocks.fill(1, row * columns + left, row * columns + right);
@@ -44,8 +44,8 @@ export function measurePrint(raster: Raster, box: Box, textBoxes: readonly Box[]
   const step = side / SAMPLES_PER_SIDE;
   const backgrounds: number[] = [];
   const counts = { blank: 0, print: 0, texture: 0 };
-  for (const [block, isUnderText] of blocks.entries()) {
-    if (isUnderText) continue;
+  for (const [block, isIgnored] of blocks.entries()) {
+    if (isIgnored) continue;
     const corner = (Math.floor(block / columns) * raster.width + (block % columns)) * side;
     for (let y = 0; y < SAMPLES_PER_SIDE; y += 1)
       for (let x = 0; x < SAMPLES_PER_SIDE; x += 1)

@@ -56,6 +56,10 @@ export const isBackground = (region: Region): boolean =>
 export const isScannedBackground = (region: Region, print: PrintMeasure): boolean =>
   print.share >= Math.min(BACKGROUND_PRINT_MAX, PRINT_MIN + 2 * textShare(region));
 
+/** A background that is no scan may still show a few lines that someone has to read. */
+export const hasBodyPrint = (region: Region, print: PrintMeasure): boolean =>
+  print.share * region.share >= SCREENSHOT_PRINT_MIN;
+
 export const isCertainScan = ({ share, characters }: Region): boolean =>
   share >= PAGE_SIZED_MIN && characters === 0;
 

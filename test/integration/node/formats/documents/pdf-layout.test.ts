@@ -167,14 +167,14 @@ describe('pictures', () => {
     screenshot: ['illustration'],
     'footer-picture': ['figure'],
     'screenshot-in-report': ['illustration'],
-    'screenshot-on-stationery': ['illustration'],
+    'screenshot-on-stationery': ['figure', 'illustration'],
     strip: ['figure'],
     'sparse-print': ['illustration'],
     'logo-in-report': ['figure'],
     'rows-in-report': ['figure', 'figure'],
     'rows-in-place-of-logo': ['figure', 'figure'],
     'inline-rows-in-report': ['figure', 'figure'],
-    'rows-on-background': ['figure'],
+    'rows-on-background': ['figure', 'figure'],
     'inline-rows-in-place-of-logo': ['figure', 'figure'],
     'rows-on-empty-screen': ['figure'],
     'rows-on-photo': ['figure', 'figure'],
@@ -236,6 +236,21 @@ describe('pictures', () => {
       assert.deepEqual(await collect(load(name), false), expected);
     });
 
+  for (const hasOcr of [true, false])
+    for (const name of [
+      'screenshot-under-text',
+      'screenshot-under-text-in-report',
+      'pasted-scan-under-text',
+      'lines-on-stationery',
+    ])
+      it(`hands over the print under a body of text: ${name}, ${hasOcr ? 'with' : 'without'} OCR`, async () =>
+        assert.deepEqual(await collect(load(name), hasOcr), ['illustration']));
+
+  it('accepts a small watermark on every page, even when time is short', async (t) => {
+    t.mock.method(process, 'cpuUsage', () => ({ user: 9_000_000, system: 0 }));
+    assert.deepEqual(await collect(load('small-watermark'), false), []);
+  });
+
   it('finds a screenshot among many larger pictures without OCR', async () =>
     assert.deepEqual(await collect(load('screenshot-after-photos'), false), ['illustration']));
 
@@ -249,6 +264,7 @@ describe('pictures', () => {
     'long-report': ['figure'],
     'rows-in-long-report': ['figure', 'figure'],
     'inline-rows-in-long-report': ['figure', 'figure'],
+    'late-inline-rows-in-place-of-logo': ['figure', 'figure'],
   }))
     it(`searches every page of ${name} for pictures, even when time is short`, async (t) => {
       t.mock.method(process, 'cpuUsage', () => ({ user: 9_000_000, system: 0 }));

@@ -199,3 +199,14 @@ write('emblem-in-report', *[[*prose(8), picture(photo, 200, 300, 150, 150)]] * 9
 write('jpeg-screenshot-in-report', *[prose(8)] * 8, [*prose(8), picture('screenshot.jpg', 60, 400, 400, 100)])
 thumbnails = [picture(photo.resize((60, 60)), 20 + 140 * (n % 4), 200 + 120 * (n // 4), 125, 105) for n in range(16)]
 write('screenshot-after-photos', [*prose(8, 810), *thumbnails, picture(scan.crop((60, 250, 560, 400)), 60, 125, 210, 60)])
+lines_under_text = [picture('screenshot.jpg', 60, 500, 400, 100), *prose(30, 650)]
+write('screenshot-under-text', lines_under_text)
+write('screenshot-under-text-in-report', *[prose(20)] * 8, lines_under_text)
+write('pasted-scan-under-text', [picture('scan.jpg', 40, 200, 420, 500), *misread])
+few_lines = letterhead.copy()
+few_lines.paste(scan.crop((60, 270, 660, 370)), (60, 400))
+write('lines-on-stationery', [picture(few_lines), *prose(40)])
+write('small-watermark', *[[picture('watermark.png', 100, 300, 300, 300), *prose(40)]] * 9)
+stored_rows = [picture(scan.crop((60, 250, 420, 380)), 60, 60, 144, 52), *prose(40)]
+late_inline = inline.replace('60 200 cm', '60 60 cm')
+write('late-inline-rows-in-place-of-logo', *[stored_rows] * 8, [*prose(40), lambda pdf: pdf.addLiteral(late_inline)])
