@@ -175,8 +175,10 @@ export function reportText(input: ReportTextInput): NoticeText {
   const t = reportTexts(language);
   const title = t(`kinds.${kind}.subject`);
   const lines = recipients.map(({ address, text, status }) => {
-    const reason = typeof text === 'string' ? text : text[language];
-    return `  ${address}\n    ${toSingleLine(reason, 500)} (${status})`;
+    const reason = toSingleLine(typeof text === 'string' ? text : text[language], 500);
+    // A server's reply usually has the status code already.
+    const hasStatus = reason.split(/[ -]/).includes(status);
+    return `  ${address}\n    ${hasStatus ? reason : `${reason} (${status})`}`;
   });
   const closing = t(
     hasContent && kind === 'failed' ? 'kinds.failed.closingWithContent' : `kinds.${kind}.closing`,

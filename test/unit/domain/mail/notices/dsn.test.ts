@@ -55,6 +55,12 @@ describe('a delivery report', () => {
     assert.equal(firstValue(root.header, 'date'), 'Mon, 02 Nov 2026 10:00:00 +0000');
     assert.ok(isSevenBit(inspectForTransport([bytes])));
   });
+  it('adds the status code to a reason only if it lacks it', () => {
+    assert.match(part(report(), 0), /No such person \(5\.1\.1\)/);
+    const quoted = part(report({ recipients: [{ ...recipient, text: '550 5.1.1 unknown' }] }), 0);
+    assert.match(quoted, /550 5\.1\.1 unknown/);
+    assert.doesNotMatch(quoted, /\(5\.1\.1\)/);
+  });
   it('has an RFC 3464 field group for each recipient', () => {
     const remote = { mta: 'mx.example.org', reply: '550 5.1.1 no\r\nInjected: yes' };
     const second: DsnRecipient = {
