@@ -61,7 +61,7 @@ export interface PlannedConfiguration {
 
 /** Where a link is fixed, if not on its alert's usual page. */
 const REMEDIES: Readonly<Record<NonNullable<Finding['source']>, { page: string; command: string }>> = {
-  webmail: { page: '/webmail?tab=policy', command: 'webmail set-policy' },
+  webmail: { page: '/webmail?tab=policy', command: 'webmail set-policy url=URL' },
   portal: { page: '/pdf?tab=policy', command: 'pdf set-portal-url URL' },
   branding: { page: '/rules?tab=notifications', command: 'branding set' },
   listener: { page: '/system/settings', command: 'config set' },
