@@ -60,12 +60,15 @@ function buildRecipientPolicy(models: ReadModels): RecipientPolicyFile {
   );
   const addresses = new Set<string>();
   if (checkedDomains.size > 0) {
-    for (const { address } of users.listEnrolledUsers()) addresses.add(address.toLowerCase());
+    for (const { address } of users.listEnrolledUsers())
+      for (const knownAddress of [address, ...directory.listAddresses(address)])
+        addresses.add(knownAddress.toLowerCase());
     // Mail still arrives for former names, and for former employees who have a successor.
     for (const address of users.formerAddresses()) addresses.add(address.toLowerCase());
-    for (const { address } of delegations.all())
-      for (const knownAddress of [address, ...directory.listAccountAddresses(address).former])
-        addresses.add(knownAddress.toLowerCase());
+    for (const { address } of delegations.all()) {
+      const { current, former } = directory.listAccountAddresses(address);
+      for (const knownAddress of [address, ...current, ...former]) addresses.add(knownAddress.toLowerCase());
+    }
   }
   return {
     v: 1,

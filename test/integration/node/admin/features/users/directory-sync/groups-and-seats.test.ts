@@ -341,4 +341,23 @@ describe('former addresses', () => {
     await appoint('kim');
     assert.deepEqual(await passedOn(...all), ['eva', 'eva.old'], 'not what came to the one before');
   });
+
+  it('and aliases pass recipient validation, but only for users with a seat', async () => {
+    const { layout, models, log } = stage.parts;
+    const users = usersService(stage.parts);
+    for (const name of ['ivy', 'jon']) {
+      slapd.add(userLdif(name));
+      mails(name, name, `${name}.desk`);
+    }
+    await sync();
+    await users.enroll({ address: at('ivy'), name: 'Ivy' }, stage.by('uwe'));
+    await users.setRecipientCheck({ domain: 'example.org', check: 'people' }, stage.by('uwe'));
+    mkdirSync(dirname(layout.receivePolicy), { recursive: true });
+    receiveConfigJob(layout, models, log).publishRecipients();
+    const accepted = JSON.parse(readFileSync(layout.receivePolicy, 'utf8')).people;
+    assert.deepEqual(
+      accepted.filter((address) => /^(ivy|jon)/.test(address)),
+      [at('ivy.desk'), at('ivy')],
+    );
+  });
 });
