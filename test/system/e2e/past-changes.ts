@@ -164,6 +164,7 @@ async function changeSettings(hands: Hands, certificate: string): Promise<void> 
     'door set-limits --recipients 77',
     `queue digest --at 07:00 --to ${ALICE}`,
     'quarantine previews on',
+    'add-in preview off',
     `report email --to ${ALICE}`,
     'authorities create',
     'sign-in policy --confirm-dangerous off',
