@@ -36,7 +36,13 @@ export function planWithEncryptionDemand(
   if (!breaksPromise(plan))
     return demand.isCommand ? { ...plan, reasons: [...plan.reasons, reason('step.demand.button')] } : plan;
   const secured = planWith(withSecureCommand(mail));
-  if (!breaksPromise(secured))
+  // A copy for another organisation on this gateway does not leave it.
+  const staysHere =
+    recipient.comesBack === true &&
+    listRecipientCopies(secured, mail, factsByAddress).every(
+      ({ deliverTo }) => addressKey(deliverTo) === addressKey(recipient.address),
+    );
+  if (staysHere || !breaksPromise(secured))
     return {
       ...secured,
       addsSecureCommand: true,

@@ -128,11 +128,11 @@ function chooseMethod(
   reasons: Reason[],
 ): EncryptionChoice {
   const { exactProfile } = recipient;
-  const reentersGateway = recipient.comesBack === true && !exactProfile;
+  // PDF and webmail are for recipients without a gateway. This gateway decrypts the other methods for its own users.
+  const isDecryptedHere = recipient.comesBack === true && !exactProfile && methods.some(isSignMethod);
   let smsObstacle: SmsUnavailableReason | undefined;
   for (const [i, method] of methods.entries()) {
-    // PDF and webmail are for recipients without a gateway. This gateway decrypts the other methods for its own users.
-    if (reentersGateway && !isSignMethod(method) && methods.length > 1) continue;
+    if (isDecryptedHere && !isSignMethod(method)) continue;
     if (method === 'tls') {
       const tls = chooseTls(pass, recipient);
       if ('level' in tls) {
@@ -171,7 +171,7 @@ function chooseMethod(
       reason('cause.profileSmimeOnly', { profile: exactProfile ?? '' });
     reasons.push(reason('step.methodUnavailable', { method: methodName(method), cause }));
   }
-  if (reentersGateway && methods.some(isSignMethod)) {
+  if (isDecryptedHere) {
     reasons.push(reason('step.otherOrganisation'));
     return { method: null };
   }

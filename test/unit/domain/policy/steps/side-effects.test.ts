@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { planRecipient, type RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { planWithEncryptionDemand } from '#domain/policy/planning/plan-encryption-demand.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 import { referencedAddresses } from '#domain/policy/steps/referenced-addresses.ts';
@@ -68,6 +69,29 @@ const problemsOf = (actions: unknown[], pass = {}): string => {
   });
   return 'problems' in read ? read.problems.map(({ message }) => message).join() : '';
 };
+
+describe('a message to a user without keys in another organisation on the gateway', () => {
+  const neighbour = { ...facts('nina@neighbour.example'), comesBack: true };
+  const encryptionDemand = { isCommand: true, exceptions: new Set(), addedByServer: new Set() };
+  const planWithButton = (pass: unknown): RecipientPlan =>
+    planWithEncryptionDemand(createRuleSet(pass), { ...mail, encryptionDemand }, neighbour, [], others);
+
+  it('becomes a PDF only if the rule allows neither S/MIME nor OpenPGP', () => {
+    const methodFor = (...methods: string[]) =>
+      copiesOf(planOf([{ actions: [{ ...encrypt, methods }] }], neighbour)).map((copy) => copy[2]);
+    assert.deepEqual(methodFor('smime', 'pdf'), [null]);
+    assert.deepEqual(methodFor('pdf'), ['pdf']);
+    assert.deepEqual(methodFor('webmail', 'pdf'), ['pdf']);
+  });
+
+  it('is delivered with the Encrypt button, because it does not leave the gateway', () =>
+    assert.deepEqual(copiesOf(planWithButton({ actions: [encrypt] })), [[neighbour.address, null, null]]));
+
+  it('bounces with the Encrypt button if a rule would redirect it unencrypted', () => {
+    const plan = planWithButton({ deliverTo: 'keyless@partner.example', actions: [{ do: 'nothing' }] });
+    assert.deepEqual([plan.copies, plan.end.kind], [[], 'back-to-sender']);
+  });
+});
 
 describe('a forwarded message', () => {
   it('goes to the recipient and to each target, protected with their own keys', () => {
