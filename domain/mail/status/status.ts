@@ -20,7 +20,7 @@ import type { HeaderEdit } from '../headers/rewrite.ts';
 import { isSignedByOther, type TimeStampReport, type Verdict } from '../structure/verdict.ts';
 import { type Conversions, conversionNotices, conversionTokens } from './conversions.ts';
 import { type StatusTexts, statusTexts } from './status-texts.ts';
-import { formatSubjectTag, type SignaturePhrase } from './subject-tags.ts';
+import { type EncryptionPhrase, formatSubjectTag, type SignaturePhrase } from './subject-tags.ts';
 
 interface StatusInput {
   /** The message as it will be sent, with forgeries removed. */
@@ -101,13 +101,16 @@ export function chooseSubjectTag(
   const hasProblem =
     encryption === 'not-opened' || (signature === 'not-verified' && verdict.problem !== 'signed-apart');
   if (tagSubject === false || (tagSubject === 'problems' && !hasProblem)) return '';
-  const undecrypted = isWhollyUndecrypted(verdict) ? 'notOpened' : 'partNotOpened';
-  const decrypted = encryption === 'opened' || verdict.writtenIn ? 'encrypted' : null;
-  return formatSubjectTag(
-    language,
-    encryption === 'not-opened' ? undecrypted : decrypted,
-    chooseSignaturePhrase(verdict),
-  );
+  return formatSubjectTag(language, chooseEncryptionPhrase(verdict), chooseSignaturePhrase(verdict));
+}
+
+function chooseEncryptionPhrase(verdict: Verdict): EncryptionPhrase | null {
+  if (verdict.encryption === 'not-opened')
+    return isWhollyUndecrypted(verdict) ? 'notOpened' : 'partNotOpened';
+  if (verdict.writtenIn) return 'encrypted';
+  if (verdict.encryption !== 'opened') return null;
+  const isWhole = verdict.layers.some((layer) => layer.kind === 'encrypted' && layer.whole !== false);
+  return isWhole ? 'encrypted' : 'partEncrypted';
 }
 
 function isWhollyUndecrypted({ layers, left }: Verdict): boolean {

@@ -5,7 +5,8 @@ import { LANGUAGES, type Language } from '#domain/kernel/language.ts';
 import { isDelegateTag } from './delegate-mark.ts';
 import { statusTexts } from './status-texts.ts';
 
-const ENCRYPTION_PHRASES = ['encrypted', 'notOpened', 'partNotOpened'] as const;
+const DECRYPTED_PHRASES = ['encrypted', 'partEncrypted'] as const;
+const ENCRYPTION_PHRASES = [...DECRYPTED_PHRASES, 'notOpened', 'partNotOpened'] as const;
 /** Catalogue keys. `signedAround`: the signature covers only the ciphertext. `unchecked`: its revocation status is unknown. */
 const SIGNATURE_PHRASES = [
   'valid',
@@ -22,7 +23,7 @@ const SIGNATURE_PHRASES = [
   'signedAround',
 ] as const;
 
-type EncryptionPhrase = (typeof ENCRYPTION_PHRASES)[number];
+export type EncryptionPhrase = (typeof ENCRYPTION_PHRASES)[number];
 export type SignaturePhrase = (typeof SIGNATURE_PHRASES)[number];
 
 /** Empty if there is nothing to report. */
@@ -44,8 +45,11 @@ export const SUBJECT_TAGS: Record<Language, readonly string[]> = {
   fr: listTags('fr'),
 };
 
-function listTags(language: Language): string[] {
-  return [null, ...ENCRYPTION_PHRASES]
+function listTags(
+  language: Language,
+  encryptionPhrases: readonly (EncryptionPhrase | null)[] = [null, ...ENCRYPTION_PHRASES],
+): string[] {
+  return encryptionPhrases
     .flatMap((encryption) =>
       [null, ...SIGNATURE_PHRASES].map((signature) => formatSubjectTag(language, encryption, signature)),
     )
@@ -59,11 +63,7 @@ const isGatewayTag = (tag: string): boolean => STATUS_TAGS.has(tag) || isDelegat
 
 const STATUS_TAGS: ReadonlySet<string> = new Set(Object.values(SUBJECT_TAGS).flat().map(normalizeTag));
 const ENCRYPTED_TAGS: ReadonlySet<string> = new Set(
-  LANGUAGES.flatMap((language) =>
-    [null, ...SIGNATURE_PHRASES].map((signature) =>
-      normalizeTag(formatSubjectTag(language, 'encrypted', signature)),
-    ),
-  ),
+  LANGUAGES.flatMap((language) => listTags(language, DECRYPTED_PHRASES)).map(normalizeTag),
 );
 
 /** Whether the subject has the tag of a message that was decrypted or written in a browser, in any language. */

@@ -12,7 +12,7 @@ import { applyEdits, type HeaderEdit } from '#domain/mail/headers/rewrite.ts';
 import { composeSubject } from '#domain/mail/status/compose-subject.ts';
 import { stripForgedFields } from '#domain/mail/status/forged-status.ts';
 import { buildStatusEdits, chooseSubjectTag, hasGatewayStatus } from '#domain/mail/status/status.ts';
-import { SUBJECT_TAGS } from '#domain/mail/status/subject-tags.ts';
+import { hasEncryptedTag, SUBJECT_TAGS } from '#domain/mail/status/subject-tags.ts';
 import { NO_PROTECTION, type SignatureProblem, type Verdict } from '#domain/mail/structure/verdict.ts';
 import de from '#locales/de/status.json' with { type: 'json' };
 import en from '#locales/en/status.json' with { type: 'json' };
@@ -303,4 +303,12 @@ describe('a forged status', () => {
     }
     assert.ok(cpuMs() - started < 15_000);
   });
+});
+
+it('does not tag a message as encrypted if only a part of it was, but still protects the reply', () => {
+  const part = { ...opened, whole: false };
+  const tagFor = (...layers) => chooseSubjectTag(verdict({ layers, encryption: 'opened' }), 'en', true);
+  assert.equal(tagFor(part), '[only partly encrypted]');
+  assert.equal(tagFor(opened, part), '[encrypted]');
+  assert.ok(hasEncryptedTag(`Re: ${tagFor(part)} Offer`));
 });
