@@ -143,7 +143,7 @@ describe('two webmail servers of a gateway', () => {
     await soon(async () => (await inbox(first)).includes('The invoice'));
 
     await first.remove();
-    await gateway.admin.mutate('webmail.removeServer', { name: 'one', force: true, reason: 'burnt' });
+    await gateway.admin.mutate('webmail.removeServer', { name: 'one', reason: 'burnt' });
     const three = await add('three');
     await soon(async () => {
       const page = await inbox(three);

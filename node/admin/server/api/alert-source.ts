@@ -207,7 +207,7 @@ const KINDS: Readonly<Record<AlertCode, AlertKind>> = {
   ),
   'possible-doubles': clusterAlert('/cluster'),
   'webmail-away': gatewayAlert('/webmail'),
-  'webmail-strange': gatewayAlert('/webmail', 'webmail remove {{name}} --force, then webmail add'),
+  'webmail-strange': gatewayAlert('/webmail', 'webmail remove {{name}}, then webmail add'),
   'webmail-damaged': gatewayAlert('/webmail'),
   'webmail-outdated': gatewayAlert('/webmail'),
   'webmail-full': gatewayAlert('/webmail'),

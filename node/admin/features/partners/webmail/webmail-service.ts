@@ -311,12 +311,16 @@ export function webmailService(deps: OfflineViewDeps & { readonly traces: Cluste
     },
     /** A server that does not respond can always be removed, and so can the last one. */
     async removeServer({ name, force }: { name: string; force: boolean }, actor: Actor) {
-      const isRunning = isResponding(readWebmailState(layout).servers.find((row) => row.name === name));
+      const isRunning = (): boolean =>
+        isResponding(readWebmailState(layout).servers.find((row) => row.name === name));
       const isBuiltIn = webmail.servers().some((server) => server.name === name && server.isBuiltIn);
-      if (isRunning && isBuiltIn && isGatewayName(name))
+      if (isRunning() && isBuiltIn && isGatewayName(name))
         throw new AdminRefusal('not-allowed', 'webmail.builtInServer');
-      if (isRunning && !force && webmail.servers().length > 1)
-        await requireOtherCopy(deps, [name], `sealgate webmail remove ${name} --force`);
+      if (isRunning() && !force && webmail.servers().length > 1)
+        await requireOtherCopy(deps, [name], `sealgate webmail remove ${name} --force`).catch((error) => {
+          // A server that has just failed counts as running until the next poll.
+          if (isRunning()) throw error;
+        });
       const command = { type: 'RemoveWebmailServer' } as const;
       await perform(deps, webmailServerDecider, webmailServerStream(name), command, actor);
     },
