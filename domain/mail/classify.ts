@@ -13,7 +13,11 @@ import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
 import type { PdfFacts } from '#domain/partners/pdf/pdf-facts.ts';
 import type { WebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import type { MessageFormat } from '#domain/pki/partners/partner.ts';
-import { commandFacts } from '#domain/policy/commands/subject-commands.ts';
+import {
+  hasRemovedCommand,
+  type ProtectionCommandFacts,
+} from '#domain/policy/commands/implied-protection.ts';
+import { commandFacts, SECURE } from '#domain/policy/commands/subject-commands.ts';
 import type {
   ClientFacts,
   DelegateFacts,
@@ -58,7 +62,7 @@ export interface Absence {
 }
 
 /** Data from the read models about the sender, the recipients and their keys. */
-export interface ParticipantFacts {
+export interface ParticipantFacts extends ProtectionCommandFacts {
   readonly sender: { readonly isInternal: boolean; readonly enrolled: boolean } | null;
   readonly author: Author;
   readonly authorLacksSeat?: true;
@@ -103,7 +107,10 @@ export function classifyMessage(
   const acceptsCommands = mail.header.session.zone !== 'outside' && !wasForwarded(mail.entity.header);
   const commandWords = acceptsCommands ? properties.commandCandidates : [];
   const visibleRecipients = findVisibleRecipients(mail.entity.header);
-  const demand = findEncryptionDemand(mail, visibleRecipients, acceptsCommands);
+  // Without the command `secure`, no rule would notice that the sender expects encryption.
+  const impliesDemand =
+    acceptsCommands && !commands[SECURE] && hasRemovedCommand(properties.subject, participants);
+  const demand = findEncryptionDemand(mail, visibleRecipients, acceptsCommands, impliesDemand);
   const hasAbsentRecipient = participants.recipients.some(({ absent }) => absent);
   const addressed = new Set(
     hasAbsentRecipient ? participants.recipients.map(({ address }) => addressKey(address)) : [],
@@ -131,14 +138,15 @@ function findEncryptionDemand(
   { header: { session, envelope }, entity }: ParsedMail,
   visibleRecipients: ReadonlySet<string>,
   acceptsCommands: boolean,
+  isImplied: boolean,
 ): EncryptionDemand | undefined {
   const demand = session.zone === 'inside' ? parseEncryptionDemand(entity.header) : undefined;
-  if (!demand) return undefined;
+  if (!demand && !isImplied) return undefined;
   const recipients = new Set(envelope.recipients.map(({ address }) => addressKey(address)));
   const withoutReports = envelope.recipients.filter(({ notify }) => notify?.includes('NEVER'));
   return {
-    isCommand: demand.isCommand && acceptsCommands,
-    exceptions: recipients.intersection(demand.exceptions),
+    isCommand: demand?.isCommand === true && acceptsCommands,
+    exceptions: demand && !isImplied ? recipients.intersection(demand.exceptions) : new Set(),
     addedByServer: new Set(withoutReports.map(({ address }) => addressKey(address))).difference(
       visibleRecipients,
     ),

@@ -18,3 +18,20 @@ export function impliesProtection(subject: string, configuredNames: readonly str
     return EXPIRY_COMMANDS.includes(`${name}=`) || PASSWORD_NAME.test(name);
   });
 }
+
+/** The settings that decide which of these commands the gateway removes from a subject. */
+export interface ProtectionCommandFacts {
+  readonly pdfPolicy?: { readonly commands: { readonly reset: string; readonly password: string } };
+  readonly webmailReset?: string;
+  readonly senderControlUrl?: string;
+}
+
+/** Whether the subject has such a command that the gateway removes, so that no later gateway can act on it. */
+export function hasRemovedCommand(subject: string, facts: ProtectionCommandFacts): boolean {
+  const { pdfPolicy, webmailReset, senderControlUrl } = facts;
+  const names = [pdfPolicy?.commands.reset, pdfPolicy?.commands.password, webmailReset];
+  return wordsInBraces(subject).some((word) => {
+    const [name = ''] = word.split(/ ?=/);
+    return names.includes(name) || (senderControlUrl !== undefined && EXPIRY_COMMANDS.includes(`${name}=`));
+  });
+}

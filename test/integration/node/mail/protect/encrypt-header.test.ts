@@ -50,6 +50,24 @@ after(async () => {
   await stage.stop();
 });
 
+describe('a password command in a rule set without the command secure', () => {
+  it('bounces what would leave unencrypted and without the command', async () => {
+    await stage.publish({ rules: [rule('Bob', { recipient: bob }, ENCRYPT), REST] });
+    for (const command of ['{pdf-reset}', '{PDF-Password = long enough}'])
+      assert.deepEqual(await outcomes(message([], `Offer ${command}`), [bob, carol, colleague]), [
+        'encrypted',
+        'encryption-unavailable',
+        'plain',
+      ]);
+  });
+
+  it('is left to the next gateway if this one does not remove it', async () => {
+    await stage.publish({ rules: [REST] });
+    const { mails } = await stage.send(message([], 'Offer {expires=7}'), [carol]);
+    assert.match(mails[0]!.octets.toString(), /^Subject: Offer \{expires=7\}/m);
+  });
+});
+
 describe('the Encrypt button', () => {
   it('acts as the command secure, and is removed outside and inside the encryption', async () => {
     await stage.publish({ commands: COMMANDS, rules: [ON_REQUEST, REST] });
