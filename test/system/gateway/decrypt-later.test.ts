@@ -216,7 +216,7 @@ describe('the decrypt address', () => {
       assert.match(mail.text, /^From: <?bob@/m);
       assert.match(
         mail.text,
-        i === 0 ? /^Subject: \[encrypted, only partly signed\] offer\r$/m : /^Subject: offer\r$/m,
+        i === 0 ? /^Subject: \[only partly encrypted, only partly signed\] offer\r$/m : /^Subject: offer\r$/m,
       );
     }
     const bare = resultWith(await forward(alice, 1, plain(armour)), 'SECRET-gmail');

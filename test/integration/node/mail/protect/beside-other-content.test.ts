@@ -118,7 +118,7 @@ describe('content that is encrypted beside other content', () => {
       assert.doesNotMatch(shown(mail), /<a |PGP MESSAGE/);
       assert.deepEqual(
         [mail.status, mail.subject],
-        ['decrypted-not-verified', '[encrypted, only partly signed] plans'],
+        ['decrypted-not-verified', '[only partly encrypted, only partly signed] plans'],
       );
       assert.doesNotMatch(mail.report, /tampering/);
     });
