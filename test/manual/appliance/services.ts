@@ -152,10 +152,15 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
     run(`sealgate config set send.mtaSts false ${REASON}`);
     assert.match(run('cat /etc/sealgate/sealgate.yaml'), /mtaSts: false/);
     await gateway.ready();
-    run(`sealgate config set web.port 2525 ${REASON} || true`);
+    // A clash with one of the gateway's own ports would be refused before the restart.
+    const holder = `require('net').createServer().listen(8099, '127.0.0.1', () => console.log('holds'))`;
+    run(`systemd-run -u web-port-holder ${NODE} -e "${holder}"`);
+    await gateway.says('journalctl -u web-port-holder', /: holds$/m);
+    run(`sealgate config set web.port 8099 ${REASON} || true`);
     await gateway.says('journalctl -u sealgate', /restoring the previous ones/);
     await gateway.ready();
-    assert.doesNotMatch(run('cat /etc/sealgate/sealgate.yaml'), /2525/);
+    assert.doesNotMatch(run('cat /etc/sealgate/sealgate.yaml'), /8099/);
+    run('systemctl stop web-port-holder');
   });
 
   it('refuse to start with a typo in the settings, and report its location', async () => {
