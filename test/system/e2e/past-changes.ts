@@ -164,7 +164,7 @@ async function changeSettings(hands: Hands, certificate: string): Promise<void> 
     'door set-limits --recipients 77',
     `queue digest --at 07:00 --to ${ALICE}`,
     'quarantine previews on',
-    'add-in preview off',
+    'add-in preview on',
     `report email --to ${ALICE}`,
     'authorities create',
     'sign-in policy --confirm-dangerous off',
