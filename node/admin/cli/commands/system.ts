@@ -104,12 +104,18 @@ export const commands: Commands = {
 
   'system run-level': command({
     summary: 'Set the run level; it persists across restarts',
-    details: '`draining` accepts no new mail but delivers what is queued. `stopped` halts all mail.',
+    details:
+      '`draining` accepts no new mail but delivers what is queued. `stopped` halts SMTP and deliveries. The portal and webmail still accept messages, which wait on the gateway.',
     args: { level: arg(serverValidated(['running', 'draining', 'stopped'])) },
     options: { gateway, reason },
     async run({ api, print }, input) {
       await api.system.setRunLevel.mutate(input);
-      print({ level: input.level }, `${input.level}; \`sealgate system\` shows the remaining messages`);
+      print(
+        { level: input.level },
+        `${input.level}; \`sealgate system\` shows the remaining messages`,
+        input.level === 'stopped' &&
+          'The portal and webmail still accept messages. Block access to both before a final backup.',
+      );
     },
   }),
 
