@@ -28,4 +28,4 @@ export function describeTemplateUpdates(
 }
 
 export const SHORT_NOTES_WARNING =
-  'Ready-made content rules can miss short notes, such as a name and a condition alone. Senders should still use [secure].';
+  'Ready-made content rules can miss short notes, such as a name and a condition alone, and single words in unusual PDF fonts. Senders should still use [secure].';
