@@ -19,7 +19,7 @@ const parseForms = (text: string): ReadonlySet<string> => new Set(text.trim().sp
  * 0.1.0 reads up to here.
  * [2]: the events added in release 0.2.0.
  * [3]: the events added in release 0.3.0.
- * [4]: the events added since.
+ * [4]: the events added in release 1.0.0.
  */
 const FORMATS: readonly ReadonlySet<string>[] = [
   parseForms(
