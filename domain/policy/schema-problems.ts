@@ -38,7 +38,7 @@ export function schemaProblems(
     return problem(reason('problem.empty'));
   if (issue.code === 'invalid_format' && issue.message === EMAIL_EXPECTED)
     return problem(reason('problem.emailExpected'));
-  if (issue.code !== 'invalid_union') return problem(valueProblem(issue, value));
+  if (issue.code !== 'invalid_union' || value === undefined) return problem(valueProblem(issue, value));
   if (last === 'do') return problem(reason('problem.unknownAction', { name: String(value) }));
   if (last === 'sender' || last === 'recipient') return problem(reason('problem.addressesExpected'));
   const asText = issue.errors.find(([error]) => error?.path.length === 0 && expectsString(error));

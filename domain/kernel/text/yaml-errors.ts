@@ -12,28 +12,40 @@ const EXPECTED: Readonly<Record<string, string>> = {
   record: 'a mapping of keys to values is expected',
 };
 
+const EMPTY_VALUE = 'the value is empty (# starts a comment)';
+
+export const requiredProblem = (setting: string): string =>
+  setting === '' ? 'a value is required' : `\`${setting}\` is required`;
+
+/** The values of an enumeration, or of the key that selects a section's kind. Null for other issues. */
+export function listChoices(issue: z.core.$ZodIssue): string[] | null {
+  if (issue.code === 'invalid_value') return issue.values.map(String);
+  return ('options' in issue && issue.options?.map(String)) || null;
+}
+
 /** `rawValue` is the value in the file. A password in a URL is masked. */
 export function valueProblem(issue: z.core.$ZodIssue, rawValue: unknown): string {
   const value = typeof rawValue === 'string' ? rawValue.replace(/^(\w+:\/\/).*@/s, '$1***@') : rawValue;
   if (issue.code === 'unrecognized_keys')
     return `unknown key ${issue.keys.map((key) => `'${key}'`).join(', ')}`;
-  if (issue.code === 'invalid_value' && issue.values.some((allowed) => String(allowed) === value))
-    return `write ${value} without quotes`;
-  if (issue.code === 'invalid_value')
-    return `${formatValue(value)} is not one of ${issue.values.map((allowed) => String(allowed)).join(', ')}`;
-  if (issue.code === 'too_small' && issue.minimum === 1 && issue.origin !== 'number') return 'is empty';
   const setting = issue.path.findLast((step) => typeof step === 'string') ?? '';
+  // A custom issue says which other setting needs the missing one.
+  if (value === undefined && issue.code !== 'custom') return requiredProblem(setting);
+  const choices = listChoices(issue);
+  if (choices?.includes(value as string)) return `write ${value} without quotes`;
+  if (choices && value === null) return `one of ${choices.join(', ')} is expected; ${EMPTY_VALUE}`;
+  if (choices) return `${formatValue(value)} is not one of ${choices.join(', ')}`;
+  if (issue.code === 'too_small' && issue.minimum === 1 && issue.origin !== 'number') return 'is empty';
   if (issue.code === 'too_big' && issue.origin === 'number' && issue.inclusive)
     return `must be at most ${formatQuantity(setting, Number(issue.maximum))}`;
   if (issue.code === 'too_small' && issue.origin === 'number')
     return `must be ${issue.inclusive ? 'at least' : 'greater than'} ${formatQuantity(setting, Number(issue.minimum))}`;
   if (issue.code !== 'invalid_type') return issue.message;
-  if (value === undefined) return 'is missing';
   const quantity = issue.expected === 'number' ? expectedQuantity(setting) : null;
   const expected = quantity
     ? `${quantity} is expected`
     : (EXPECTED[issue.expected] ?? `${issue.expected} is expected`);
-  if (value === null) return `${expected}; the value is empty (# starts a comment)`;
+  if (value === null) return `${expected}; ${EMPTY_VALUE}`;
   if (issue.expected === 'string')
     return `${expected}, but YAML reads this as another type: put it in quotes`;
   const colon = /^([\w.]+)[: ](?!\/\/)\s*(\S.*)$/.exec(typeof value === 'string' ? value : '');

@@ -8,6 +8,7 @@ import {
   isSeq,
   LineCounter,
   parseDocument,
+  type Range,
   visit,
   type YAMLParseError,
 } from 'yaml';
@@ -67,10 +68,12 @@ export function readYaml(text: string, options: ReadOptions = {}): YamlResult {
   const document = parseDocument(source, { lineCounter: lines, uniqueKeys: true });
   const lineAt = (offset: number): number => lines.linePos(offset).line;
   if (document.errors.length > 0) {
+    // The parser reports a tab as other mistakes, on the lines before and after it.
+    const tabLines = findTabIndents(source, document).map(lineAt);
+    if (tabLines.length > 0) return { problems: tabLines.map((line) => ({ line, message: TAB_INDENT })) };
     const found = document.errors.map((error) => {
       const line = lineAt(error.pos[0]);
-      const [currentLine = '', nextLine = ''] = source.split('\n').slice(line - 1, line + 1);
-      return { line, message: /^ *\t/.test(nextLine) ? TAB_ON_NEXT_LINE : describeError(error, currentLine) };
+      return { line, message: describeError(error, source.split('\n')[line - 1] ?? '') };
     });
     // One mistake often causes several errors on its line. The first is the most accurate.
     return {
@@ -126,7 +129,23 @@ function readNumbers(
   return found;
 }
 
-const TAB_ON_NEXT_LINE = 'the line below begins with a tab: use spaces';
+const TAB_INDENT = 'a tab cannot indent a line: use spaces';
+
+/** The offsets of the lines that are indented with a tab. In a block of text, a tab after spaces is content. */
+function findTabIndents(source: string, document: Document): number[] {
+  const textBlocks: Range[] = [];
+  visit(document, {
+    Scalar(_role, { type, range }) {
+      if (range && (type === 'BLOCK_LITERAL' || type === 'BLOCK_FOLDED')) textBlocks.push(range);
+    },
+  });
+  const isText = (offset: number): boolean =>
+    source[offset] === ' ' && textBlocks.some(([start, end]) => start < offset && offset < end);
+  return [...source.matchAll(/^ *\t[ \t]*[^\s#]/gm)]
+    .map(({ index }) => index)
+    .filter((offset) => !isText(offset));
+}
+
 const quotingAdvice = (value: string): string =>
   `a value that begins with ${value[0]} must be quoted: "${value}"`;
 
@@ -139,7 +158,7 @@ function describeError({ code, message }: YAMLParseError, line: string): string 
     case 'BAD_SCALAR_START':
       return quotingAdvice(/[@`%][^\s,\]}]*/.exec(line)?.[0] ?? value);
     case 'TAB_AS_INDENT':
-      return 'a tab cannot indent a line: use spaces';
+      return TAB_INDENT;
     case 'DUPLICATE_KEY':
       return 'duplicate key; keys must be unique';
     case 'MULTIPLE_DOCS':

@@ -95,7 +95,7 @@ it('Google Workspace is connected from a file, whose export has no secret and ch
     return run('apply', '-f', saved('wanted.yaml', stringify({ directories })));
   };
   const refused = await apply({});
-  assert.match(refused.out + refused.err, /secretFile: is missing/);
+  assert.match(refused.out + refused.err, /`secretFile` is required/);
   assert.match(await expectSuccess(apply({ secretFile: 'key.json' })), /not read until you confirm/);
   assert.match(await expectSuccess(apply({ secretFile: 'key.json' })), /No change/);
   assert.match(await expectSuccess(run('directories', 'preview', 'lab')), /List lab people: 3 users/);

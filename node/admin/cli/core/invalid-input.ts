@@ -1,4 +1,5 @@
 /** Explains a value that a schema rejected. */
+import { requiredProblem } from '#domain/kernel/text/yaml-errors.ts';
 import type { RejectedValue } from '#node/admin/client/admin-client.ts';
 import type { Constraint } from '#node/admin/server/api/invalid-field.ts';
 import type { ValueType } from './command.ts';
@@ -45,6 +46,8 @@ function findProvidedValue(
 export function describeInvalid(invalid: RejectedValue, provided: readonly ProvidedValue[] = []): string {
   const { field, message, constraint } = invalid;
   if (!constraint) return /base64$/i.test(field) ? message : `${field}: ${message}`;
-  const { label = field || 'the input', type } = findProvidedValue(invalid, provided) ?? {};
+  const parameter = findProvidedValue(invalid, provided);
+  if (!parameter && 'value' in invalid && invalid.value === undefined) return requiredProblem(field);
+  const { label = field || 'the input', type } = parameter ?? {};
   return `${label} ${constraint.kind === 'name' ? message : describeRequirement(constraint, type)}`;
 }

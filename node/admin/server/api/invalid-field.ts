@@ -1,5 +1,6 @@
 /** A validation error as the API reports it: Zod's message, and the constraint as data for clients that phrase it themselves. */
 import { config, type core } from 'zod';
+import { listChoices } from '#domain/kernel/text/yaml-errors.ts';
 import catalogue from '#locales/en/admin/field-errors.json' with { type: 'json' };
 import { NAME_RULES } from './name-input.ts';
 
@@ -67,8 +68,10 @@ function toConstraint(issue: core.$ZodIssue): Constraint | null {
       const allows = (['hyphens', 'punctuation'] as const).find((rule) => NAME_RULES[rule] === issue.message);
       return allows ? { kind: 'name', allows } : null;
     }
-    case 'invalid_union':
-      return { kind: 'union' };
+    case 'invalid_union': {
+      const values = listChoices(issue);
+      return values ? { kind: 'choice', values } : { kind: 'union' };
+    }
     default:
       return null;
   }

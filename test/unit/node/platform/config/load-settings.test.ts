@@ -77,7 +77,13 @@ describe('sealgate.yaml', () => {
   });
 
   it('reports which HSM key is missing and which is superfluous', () => {
-    assert.match(messageOf('hsm:\n  module: /m.so\n'), /hsm\.token: is missing/);
+    assert.match(messageOf('hsm:\n  module: /m.so\n'), /hsm\.token: `token` is required/);
+    const listener = 'receive:\n  listeners:\n    - name: a\n      port: 2525\n';
+    assert.match(messageOf(listener), /:3: receive\.listeners\.0\.zone: `zone` is required$/);
+    assert.match(
+      messageOf(`${listener}      zone:\n`),
+      /one of inside, outside is expected; the value is empty/,
+    );
     const both = 'hsm:\n  module: m.so\n  token: t\n  pin: {file: a, credential: b}\n';
     assert.match(messageOf(both), /sealgate\.yaml:4: hsm\.pin: needs one of credential and file/);
     assert.match(messageOf(both.replace('pin', 'pim')), /sealgate\.yaml:4: .*unknown key 'pim'/);
