@@ -21,7 +21,7 @@ StartLimitIntervalSec=0
 User=sealgate
 Environment=${UNIT_VARIABLE}=start
 ExecStart=/usr/bin/sealgate start
-# It reports readiness with systemd-notify once the processes are up, or after a minute at the latest.
+# It reports readiness with systemd-notify once the processes are up or have failed, and extends the timeout until then.
 Type=notify
 NotifyAccess=all
 TimeoutStartSec=150

@@ -3,12 +3,15 @@
 import { formatPointInTime } from '#node/admin/audit/point-in-time.ts';
 import { CommandFailed, createAdminClient, type OperatorPassword } from '#node/admin/client/admin-client.ts';
 import { createApi } from '#node/admin/client/api.ts';
-import { dataLayout } from '#node/platform/config/layout.ts';
+import { followProgress } from '#node/host/supervisor/start-progress.ts';
+import type { SupervisorProgress } from '#node/host/supervisor/supervisor-client.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { readPasswordFile, TextFileError } from '#node/platform/config/read-text-file.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { followSharedSecrets } from '#node/platform/levels/shared-secrets.ts';
 import { followTlsRoots } from '#node/platform/levels/tls-roots.ts';
+import { waitingForRestarts } from './core/await-gateway.ts';
 import { type Command, type CommandContext, UsageError } from './core/command.ts';
 import { failureMessage } from './core/errors.ts';
 import { describeInvalid } from './core/invalid-input.ts';
@@ -23,6 +26,7 @@ export async function runCommand(name: string, command: Command, argv: readonly 
   if (!command.run) throw new UsageError(`unexpected argument '${argv[0]}'`);
   const { globals, parameters, readInput } = parseArguments(name, command, argv);
   let input: Record<string, unknown> = {};
+  let stopShowingProgress = (): void => {};
   try {
     if (command.ignoresSettings && (globals.config ?? globals.data) !== undefined)
       throw new UsageError('--config and --data are not supported: this command does not use your gateway');
@@ -42,16 +46,17 @@ export async function runCommand(name: string, command: Command, argv: readonly 
     const at = pointInTime && formatPointInTime(pointInTime);
     const operator = readCredentials(globals);
     input = readInput();
-    const api = createApi(
-      createAdminClient(
-        layout,
-        operator,
-        at,
-        confirmNewFormat,
-        describeSystemUser(),
-        createUnconfirmedWarner(),
-      ),
+    const client = createAdminClient(
+      layout,
+      operator,
+      at,
+      confirmNewFormat,
+      describeSystemUser(),
+      createUnconfirmedWarner(),
     );
+    const api = createApi(waitingForRestarts(client, () => loadProgress(layout)));
+    if (!command.ignoresSettings)
+      stopShowingProgress = followProgress(async () => (await loadProgress(layout)).starting, console.error);
     const { json } = globals;
     const context: CommandContext = {
       layout,
@@ -78,7 +83,15 @@ export async function runCommand(name: string, command: Command, argv: readonly 
     if (message === null) throw error;
     console.error(message);
     return 1;
+  } finally {
+    stopShowingProgress();
   }
+}
+
+/** Loaded lazily, because most commands end before they need it. */
+async function loadProgress(layout: Layout): Promise<SupervisorProgress> {
+  const { createSupervisorClient } = await import('#node/host/supervisor/supervisor-client.ts');
+  return createSupervisorClient(layout).progress();
 }
 
 async function confirmNewFormat(warning: string): Promise<void> {

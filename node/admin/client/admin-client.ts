@@ -50,6 +50,9 @@ export class CommandFailed extends TRPCClientError<AdminRouter> {
   }
 }
 
+/** The admin server could not be reached, so the call has changed nothing. */
+export class NoGatewayError extends CommandFailed {}
+
 /** For `catch`, where a command can continue without the result. */
 export function nullIfFailed(error: unknown): null {
   if (error instanceof CommandFailed) return null;
@@ -81,7 +84,7 @@ export function noGatewayError(layout: Layout): CommandFailed {
     );
   if (isWebmailOnly(layout))
     return new CommandFailed('This machine runs only a webmail server. Run the command on a gateway.');
-  return new CommandFailed(
+  return new NoGatewayError(
     `No gateway is responding in ${layout.root}. Is it running (${startCommand(layout.root)}), and is this its data directory?`,
   );
 }

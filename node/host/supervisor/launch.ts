@@ -7,8 +7,10 @@ import { SUPERVISOR_VARIABLE } from '#node/platform/runtime/started-by.ts';
 import { connectToUnit, serviceUnitName, writeUnitVariables } from '#node/platform/runtime/unit.ts';
 import { relayChildLog, relayServiceLine } from '#node/platform/syslog/forward-log.ts';
 import {
+  type ProcessReport,
+  parseReport,
+  type ReloadRequest,
   SETTINGS_VIA_IPC_VARIABLE,
-  type StartResult,
   type UnitMessage,
   type UnitRequest,
 } from './supervisor-link.ts';
@@ -20,6 +22,14 @@ const MESSAGE_BYTES_MAX = 256 * 1024;
 const CONNECT_RETRY_MS = 50;
 const CONNECT_RETRIES = 3;
 
+export interface ExitDetails {
+  /** Null if it was killed. */
+  readonly code: number | null;
+  readonly signal?: string | null;
+  /** Where to find its log, if that is not the supervisor's. */
+  readonly see?: string;
+}
+
 export interface LaunchRequest {
   readonly name: string;
   /** Arguments for Node.js. */
@@ -29,21 +39,23 @@ export interface LaunchRequest {
   readonly forwards: boolean;
   /** If null, the process reads the file itself. */
   readonly settings: Settings | null;
-  onStartResult(result: StartResult): void;
+  onReport(report: ProcessReport): void;
   onFault(error: Error): void;
   /** Called once, and never before the launch function has returned. */
-  onExit(details: Readonly<Record<string, unknown>>): void;
+  onExit(details: ExitDetails): void;
 }
 
 export interface LaunchedProcess {
   /** Null if it is not known yet. */
   getPid(): number | null;
+  /** Only for a process that is ready. It replies with a report. */
+  reload(settings: Settings): void;
   stop(): void;
   kill(): void;
 }
 
 export function launchChild(request: LaunchRequest): LaunchedProcess {
-  const { args, environment, forwards, settings, onStartResult, onFault, onExit } = request;
+  const { args, environment, forwards, settings, onReport, onFault, onExit } = request;
   const child = spawn(process.execPath, args, {
     stdio: ['ignore', 'inherit', forwards ? 'pipe' : 'inherit', 'ipc'],
     env: {
@@ -55,18 +67,23 @@ export function launchChild(request: LaunchRequest): LaunchedProcess {
   });
   if (settings && child.connected) child.send(settings, () => {}); // Sending fails only if the child has exited.
   if (child.stderr) relayChildLog(child.stderr);
-  child.once('message', (result) => onStartResult(result as StartResult));
+  child.on('message', (message) => onReport(parseReport(message)));
   const { pid } = child;
   child.on('error', (error) => {
     onFault(error);
     if (pid === undefined) onExit({ code: null, signal: null }); // Spawning failed (no processes or descriptors left), so no `exit` event follows.
   });
   child.on('exit', (code, signal) => onExit({ code, signal }));
-  return { getPid: () => pid ?? null, stop: () => child.kill('SIGTERM'), kill: () => child.kill('SIGKILL') };
+  return {
+    getPid: () => pid ?? null,
+    reload: (next) => void child.send({ reload: next } satisfies ReloadRequest, () => {}),
+    stop: () => child.kill('SIGTERM'),
+    kill: () => child.kill('SIGKILL'),
+  };
 }
 
 export function launchUnit(request: LaunchRequest): LaunchedProcess {
-  const { name, args, environment, forwards, settings, onStartResult, onFault, onExit } = request;
+  const { name, args, environment, forwards, settings, onReport, onFault, onExit } = request;
   const unit = `${serviceUnitName(name)}.service`;
   const reportEnd = (): void => onExit({ code, see: `journalctl -u ${unit}` });
   let code: number | null = null;
@@ -103,7 +120,7 @@ export function launchUnit(request: LaunchRequest): LaunchedProcess {
     if ('pid' in report) pid ??= Number(report.pid);
     else if ('line' in report) relayServiceLine(String(report.line));
     else if ('exitCode' in report) code = Number(report.exitCode);
-    else onStartResult(report.news);
+    else onReport(parseReport(report.news));
   }
 
   function kill(): void {
@@ -130,6 +147,7 @@ export function launchUnit(request: LaunchRequest): LaunchedProcess {
   }
   return {
     getPid: () => pid,
+    reload: (next) => void socket?.write(encodeFrame({ reload: next } satisfies ReloadRequest)),
     stop() {
       isStopped = true;
       socket?.end();

@@ -27,8 +27,10 @@ export interface LockHolder {
   readonly root: string;
   /** Never changes, even in a copy. */
   readonly folderId: string;
-  /** The `fileVersion` of the settings that it started with. */
+  /** The `fileVersion` of the settings that it runs with. */
   readonly settingsVersion?: string | undefined;
+  /** When it loaded those settings, if not at start-up. */
+  readonly reloadedAtMs?: number;
 }
 
 /** Keeps the databases from being garbage-collected, which would release their locks. */
@@ -58,6 +60,13 @@ export function takeLock(root: string, name: string, supervised: boolean, settin
   writeRecord(holderRecordPath(root, name), holder);
   if (previous !== null && previous.root !== root) updateOtherCopy(previous.root, name, holder);
   return true;
+}
+
+/** For the holder of the lock, after it has taken over new settings. */
+export function recordReload(root: string, name: string, settingsVersion: string | undefined): void {
+  const holder = readLockHolder(root, name);
+  if (holder !== null)
+    writeRecord(holderRecordPath(root, name), { ...holder, settingsVersion, reloadedAtMs: Date.now() });
 }
 
 /** Records the new holder in the other copy of this folder. */

@@ -3,6 +3,7 @@
 import { parseArgs } from 'node:util';
 import { ExtensionError } from '#node/formats/extensions/extension-error.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
+import { adoptLiveSettings } from '#node/platform/config/live-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { isWebmailOnly } from '#node/platform/config/webmail-only.ts';
@@ -13,11 +14,12 @@ import { releaseMemoryWhenIdle, STARTUP_CHECK_INTERVALS_MS } from '#node/platfor
 import { createProcessLog, writeLogLine } from '#node/platform/runtime/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { shareSchemaTraits } from '#node/platform/runtime/schema-traits.ts';
+import { beginStartUp, beginWait } from '#node/platform/runtime/start-status.ts';
 import { isOrphaned, isSupervised, STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
 import { claimProcess, DataFolderInUseError } from './claim-data-folder.ts';
-import { isLocked, readLockHolder } from './process-lock.ts';
+import { isLocked, readLockHolder, recordReload } from './process-lock.ts';
 import type { ProcessName } from './process-table.ts';
-import { connectToSupervisor, type SupervisorLink } from './supervisor-link.ts';
+import { connectToSupervisor, type ProcessReport, type SupervisorLink } from './supervisor-link.ts';
 import { connectToSyncService, SYNC_CLIENTS, serveSyncs } from './sync-service.ts';
 
 export type Program = (args: string[]) => Promise<void>;
@@ -76,6 +78,10 @@ export function defineProgram(name: ProcessName, load: LoadProcess): Program {
   return async (args) => {
     shareSchemaTraits();
     const link = await connectToSupervisor();
+    process.on(
+      'uncaughtExceptionMonitor',
+      (error) => void link?.report({ crash: String(error?.message ?? error) }),
+    );
     await startProcess(name, args, load, link).catch((error) => exitOnError(error, link));
   };
 }
@@ -97,6 +103,7 @@ async function startProcess(
   });
   const settings = (await link?.settings) ?? (await createSettingsReader(name, args))();
   const context = createContext(name, settings);
+  const endStartUp = beginStartUp((status) => void link?.report({ status }));
   // A process with the permission model may not read the marker, and cannot work without `ledger` anyway.
   if (!supervised && !process.permission && name !== 'webmail' && isWebmailOnly(context.layout))
     throw new SettingsError(`This machine is in webmail-only mode, and does not run ${name}.`);
@@ -115,6 +122,7 @@ async function startProcess(
     const { isUnavailable } = await import('#node/storage/ledger/execute.ts');
     if (isUnavailable(error)) {
       context.log.fatal({ error: error.message }, 'cannot start');
+      beginWait(`another process: ${error.message}`);
       process.exit(1); // Not a fault of the program, so no stack trace. The supervisor tries again.
     }
     const { describePortProblem } = await import('#node/platform/config/start-problem.ts');
@@ -122,8 +130,28 @@ async function startProcess(
     throw problem === null ? error : new SettingsError(problem);
   });
   stop = stopOnSignals(running, context);
+  endStartUp();
+  link?.onReload(async (next) => link.report(await reloadProcess(name, running, context, next)));
   void link?.report('ready');
   releaseMemoryWhenIdle(STARTUP_CHECK_INTERVALS_MS);
+}
+
+async function reloadProcess(
+  name: ProcessName,
+  running: RunningProcess,
+  { settings, layout, log }: ProcessContext,
+  next: Settings,
+): Promise<ProcessReport> {
+  try {
+    await running.reload?.(next);
+  } catch (error) {
+    const problem = (error as Error).message;
+    log.error({ problem }, 'cannot use the new settings');
+    return { problem };
+  }
+  adoptLiveSettings(settings, next);
+  recordReload(layout.root, name, next.fileVersion);
+  return 'ready';
 }
 
 /** Demo mode runs its own server, so `sealgate webmail` beside it has nothing to do. */

@@ -1,7 +1,6 @@
 /** The server side of supervisor-client.ts. Handles one request at a time, once the gateway has started. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isDeepStrictEqual } from 'node:util';
 import { Lock } from '#domain/kernel/lock.ts';
 import { settingsFilePath } from '#node/platform/config/edit-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -11,6 +10,8 @@ import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { isProcessEnabled, PROCESS_NAMES, type ProcessName } from './process-table.ts';
+import { findSettingsEffect, type SettingsEffect } from './settings-effect.ts';
+import type { StartMonitor } from './start-monitor.ts';
 import type { SupervisedProcess } from './supervised-process.ts';
 import type {
   FailedStart,
@@ -22,60 +23,41 @@ import type {
 
 const RESPONSE_GRACE_MS = 1000; // Lets `web` record the action and respond to the browser before it is stopped.
 
-/**
- * The only settings read by processes that are costly to restart (a cluster vote, a typed PIN, the demo messages,
- * recipients' sessions). All other processes are restarted on any change.
- */
-const SETTINGS_READ_BY: Partial<Record<ProcessName, readonly (keyof Settings)[]>> = {
-  ledger: ['node', 'cluster', 'hsm'],
-  hsm: ['hsm'],
-  keys: ['node', 'hsm', 'statusKeyFile'],
-  peer: ['node', 'cluster', 'hsm', 'spool', 'receive'],
-  mailbox: ['mailboxPort'],
-  webmail: ['webmail', 'tryOut', 'hasDemoWebmail', 'service'],
-};
+interface Selection {
+  /** To be restarted, started or stopped. */
+  readonly names: readonly ProcessName[];
+  /** To be handed the new settings while they keep running. */
+  readonly reloaded: readonly ProcessName[];
+}
 
-/** Of the others, only these depend on `cluster`, so that mail is still accepted while it changes. */
-const CLUSTER_SETTINGS_READERS: readonly ProcessName[] = ['protect', 'web'];
-
-/** These describe the settings, and do not affect any process. */
-const METADATA_KEYS: readonly (keyof Settings)[] = ['ignored', 'warnings', 'shared', 'fileVersion'];
-
-/** Chooses the processes to restart. */
-type Selection = (settings: Settings) => ProcessName[];
+type Select = (settings: Settings) => Selection;
 
 interface SupervisorState {
   readonly processes: ReadonlyMap<ProcessName, SupervisedProcess>;
+  readonly monitor: StartMonitor;
   readonly started: Promise<unknown>;
   readSettings(): Settings;
   /** Sets the settings from which later launches derive their permissions. Throws with a message for the operator. */
   useSettings(settings: Settings): void;
 }
 
-function isAffected(name: ProcessName, before: Settings, after: Settings): boolean {
-  // Log forwarding to syslog needs a restart, which for `hsm` is not worth typing the PIN again.
-  if (name !== 'hsm' && !before.logs.syslog && after.logs.syslog) return true;
-  // A built-in webmail server also listens where `peer` does.
-  const isBuiltInWebmail = name === 'webmail' && (after.webmail?.builtIn || after.hasDemoWebmail);
-  if (isBuiltInWebmail && before.cluster.peer.address !== after.cluster.peer.address) return true;
-  const allKeys = Object.keys({ ...before, ...after }) as (keyof Settings)[];
-  const relevantKeys =
-    SETTINGS_READ_BY[name] ??
-    allKeys.filter(
-      (key) => !METADATA_KEYS.includes(key) && (key !== 'cluster' || CLUSTER_SETTINGS_READERS.includes(name)),
-    );
-  return relevantKeys.some((key) => !isDeepStrictEqual(before[key], after[key]));
-}
-
-/** Restarts processes and tracks the settings that each one runs with. */
+/** Restarts and reloads processes, and tracks the settings that each one runs with. */
 function createRestarter(
   { settings: initialSettings, layout }: ProcessContext,
   supervisor: SupervisorState,
   isClosed: () => boolean,
 ) {
-  const { processes } = supervisor;
+  const { processes, monitor } = supervisor;
   const runningSettings = new Map(PROCESS_NAMES.map((name) => [name, initialSettings]));
-  const isSupervised = (name: ProcessName): boolean => processes.get(name)?.isSupervised() === true;
+
+  function findEffect(name: ProcessName, settings: Settings): SettingsEffect {
+    const child = processes.get(name);
+    if (!isProcessEnabled(name, settings, layout)) return child?.isSupervised() ? 'restart' : 'none';
+    if (!child?.isSupervised()) return 'restart';
+    const effect = findSettingsEffect(name, runningSettings.get(name) ?? initialSettings, settings);
+    return effect === 'reload' && !child.canReload(settings) ? 'restart' : effect;
+  }
+
   return {
     /** Throws with a message for the operator. */
     read(): Settings {
@@ -85,22 +67,27 @@ function createRestarter(
       supervisor.useSettings(settings);
       return settings;
     },
-    findOutdated: (settings: Settings): ProcessName[] =>
-      PROCESS_NAMES.filter((name) =>
-        isProcessEnabled(name, settings, layout)
-          ? !isSupervised(name) || isAffected(name, runningSettings.get(name) ?? initialSettings, settings)
-          : isSupervised(name),
-      ),
+    findOutdated(settings: Settings): Selection {
+      const byEffect = Object.groupBy(PROCESS_NAMES, (name) => findEffect(name, settings));
+      return { names: byEffect.restart ?? [], reloaded: byEffect.reload ?? [] };
+    },
+    reloadProcesses(names: readonly ProcessName[], settings: Settings): Promise<FailedStart[]> {
+      for (const name of names) runningSettings.set(name, settings);
+      return monitor.waitFor(names.flatMap((name) => processes.get(name)?.reload(settings) ?? []));
+    },
     /** Stops all before starting any, because one may take over another's port. */
-    async restartProcesses(names: readonly ProcessName[], settings: Settings): Promise<FailedStart[]> {
+    async restartProcesses(
+      names: readonly ProcessName[],
+      settings: Settings,
+      failFast = false,
+    ): Promise<FailedStart[]> {
       for (const name of [...names].reverse()) if (!isClosed()) await processes.get(name)?.stop();
-      const starts = names.map(async (name) => {
-        if (isClosed() || !isProcessEnabled(name, settings, layout)) return [];
-        runningSettings.set(name, settings);
-        const problem = await processes.get(name)?.start(false);
-        return problem ? [{ name, problem }] : [];
-      });
-      return (await Promise.all(starts)).flat();
+      const enabled = names.filter((name) => !isClosed() && isProcessEnabled(name, settings, layout));
+      for (const name of enabled) runningSettings.set(name, settings);
+      return monitor.waitFor(
+        enabled.flatMap((name) => processes.get(name)?.start() ?? []),
+        { failFast },
+      );
     },
   };
 }
@@ -116,9 +103,14 @@ export async function serveRestarts(
 ): Promise<{ close(): Promise<void> }> {
   const { layout, log } = context;
   let closed = false;
+  let openRequests = 0;
   let lastReport: RestartReport | null = null;
   const restarting = new Lock();
-  const { read, findOutdated, restartProcesses } = createRestarter(context, supervisor, () => closed);
+  const { read, findOutdated, reloadProcesses, restartProcesses } = createRestarter(
+    context,
+    supervisor,
+    () => closed,
+  );
 
   function writeSettingsFile({ path, text }: Rollback): void {
     if (text === null) rmSync(path, { force: true });
@@ -143,7 +135,7 @@ export async function serveRestarts(
   }
 
   async function restart(
-    select: Selection,
+    select: Select,
     respond: (response: RestartResponse) => void,
     rollback?: Rollback,
   ): Promise<void> {
@@ -151,19 +143,20 @@ export async function serveRestarts(
     // Never write to a path of the caller's choice: the supervisor's user controls what every process runs.
     if (rollback && ![settingsFilePath(context.settings), layout.sharedSettings].includes(rollback.path))
       throw new Error('The rollback file is not the configuration file.');
-    const names = select(settings);
-    log.warn({ processes: names }, 'restart requested');
+    const { names, reloaded } = select(settings);
+    if (names.length > 0) log.warn({ processes: names }, 'restart requested');
+    if (reloaded.length > 0) log.info({ processes: reloaded }, 'reloading the settings');
     const restarted = names.filter((name) => isProcessEnabled(name, settings, layout));
     const stopped = names.filter((name) => !restarted.includes(name));
     const report = (failed: FailedStart[], { undone = false, webFollows = false } = {}): void => {
       lastReport = { kind: 'done', atMs: Date.now(), restarted, stopped, failed, undone, webFollows };
       respond(lastReport);
     };
-    const failed = await restartProcesses(
-      names.filter((name) => name !== 'web'),
-      settings,
-    );
-    if (names.includes('web') && (failed.length === 0 || !rollback)) {
+    const failed = await reloadProcesses(reloaded, settings);
+    const mayContinue = (): boolean => failed.length === 0 || !rollback;
+    const beforeWeb = names.filter((name) => name !== 'web');
+    if (mayContinue()) failed.push(...(await restartProcesses(beforeWeb, settings, rollback !== undefined)));
+    if (names.includes('web') && mayContinue()) {
       report(failed, { webFollows: true });
       await sleep(RESPONSE_GRACE_MS);
       failed.push(...(await restartProcesses(['web'], settings)));
@@ -172,16 +165,23 @@ export async function serveRestarts(
     log.error({ failed }, 'the new settings failed; restoring the previous ones');
     const previous = restore(rollback);
     if (previous === null) return report(failed);
-    report([...failed, ...(await restartProcesses(findOutdated(previous), previous))], { undone: true });
+    const outdated = findOutdated(previous);
+    failed.push(...(await reloadProcesses(outdated.reloaded, previous)));
+    failed.push(...(await restartProcesses(outdated.names, previous)));
+    report(failed, { undone: true });
   }
 
-  const enqueue = (select: Selection, rollback?: Rollback): Promise<RestartResponse> =>
+  const enqueue = (select: Select, rollback?: Rollback): Promise<RestartResponse> =>
     new Promise((respond) => {
+      openRequests += 1;
       restarting
         .run(() => supervisor.started.then(() => restart(select, respond, rollback)))
         .catch((error: Error) => {
           log.error({ error: error.message }, 'restart failed');
           respond({ kind: 'refused', problem: error.message });
+        })
+        .finally(() => {
+          openRequests -= 1;
         });
     });
 
@@ -189,11 +189,13 @@ export async function serveRestarts(
     calls: {
       restart: ({ name }) =>
         enqueue((settings) => {
-          if (PROCESS_NAMES.includes(name) && isProcessEnabled(name, settings, layout)) return [name];
+          if (PROCESS_NAMES.includes(name) && isProcessEnabled(name, settings, layout))
+            return { names: [name], reloaded: [] };
           throw new Error(`This gateway has no process ${name}.`);
         }),
       reload: ({ wayBack: rollback }) => enqueue(findOutdated, rollback ?? undefined),
       last: () => lastReport,
+      progress: () => ({ isRestarting: openRequests > 0, starting: supervisor.monitor.listProgress() }),
     },
     onError: (error, method) => log.error({ method, error: (error as Error).message }, 'request failed'),
   });

@@ -16,6 +16,18 @@ export interface FailedStart {
   readonly problem: string;
 }
 
+export interface ProcessProgress {
+  readonly name: ProcessName;
+  /** What it is doing or waiting for, in English. May be empty. */
+  readonly status: string;
+}
+
+export interface SupervisorProgress {
+  /** A request is in progress. It always ends, because the supervisor notices a crash loop or a hang. */
+  readonly isRestarting: boolean;
+  readonly starting: readonly ProcessProgress[];
+}
+
 export interface RestartReport {
   readonly kind: 'done';
   readonly atMs: number;
@@ -48,6 +60,7 @@ export interface SupervisorPort {
   /** `wayBack` is the file to restore if a process fails to start. */
   reload(request: { wayBack?: Rollback | undefined }): RestartResponse;
   last(): RestartReport | null;
+  progress(): SupervisorProgress;
 }
 
 export interface SupervisorClient {
@@ -55,13 +68,17 @@ export interface SupervisorClient {
   isAvailable(): boolean;
   restart(name: ProcessName): Promise<RestartResponse>;
   /**
-   * Rereads the settings and restarts, starts or stops the affected processes. With a rollback, the previous file and
+   * Rereads the settings and reloads, restarts, starts or stops the affected processes. With a rollback, the previous file and
    * settings are restored if any process fails to start, including `web`.
    */
   reload(rollback?: Rollback): Promise<RestartResponse>;
   /** Null if there has been none since the supervisor started. */
   lastRestart(): Promise<RestartReport | null>;
+  /** Reports nothing in progress if there is no supervisor. */
+  progress(): Promise<SupervisorProgress>;
 }
+
+const NO_PROGRESS: SupervisorProgress = { isRestarting: false, starting: [] };
 
 export function createSupervisorClient(layout: Layout): SupervisorClient {
   const isSupervisorRunning = (): boolean => isLocked(layout.root, 'start');
@@ -92,5 +109,6 @@ export function createSupervisorClient(layout: Layout): SupervisorClient {
         'Restart those that run "sealgate run …" with your service manager.',
       ),
     lastRestart: () => call('last', null).catch(() => null),
+    progress: () => call('progress', null).catch(() => NO_PROGRESS),
   };
 }

@@ -14,12 +14,13 @@ import { endPowerDrain } from '#node/platform/levels/run-level.ts';
 import type { ProcessContext, RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { isPackaged, PACKAGE_DATA, PACKAGE_SETTINGS } from '#node/platform/runtime/unit.ts';
 import { endForwarding } from '#node/platform/syslog/forward-log.ts';
+import { awaitStartUp } from './await-start-up.ts';
 import { claimDataFolder } from './claim-data-folder.ts';
 import { guardDemoMode } from './demo-guard.ts';
 import { openDowntimeLog } from './downtime-log.ts';
-import { notifyReady } from './notify-ready.ts';
 import { isProcessEnabled, PROCESS_NAMES } from './process-table.ts';
 import { serveRestarts } from './serve-restarts.ts';
+import { StartMonitor } from './start-monitor.ts';
 import { createSupervisedProcess } from './supervised-process.ts';
 import { serveSyncs } from './sync-service.ts';
 
@@ -52,6 +53,7 @@ export async function superviseGateway(
       createSupervisedProcess(name, { main: MAIN, args }, getContext, downtimes),
     ]),
   );
+  const monitor = new StartMonitor(processes);
   const enabledProcesses = [...processes].filter(([name]) => isProcessEnabled(name, settings, layout));
 
   /** Start `peer` as soon as this gateway has created or joined a cluster. */
@@ -59,13 +61,17 @@ export async function superviseGateway(
     if (!isProcessEnabled('peer', settings, layout)) return;
     clearInterval(membershipPoll);
     const peer = processes.get('peer');
-    if (peer && !peer.isSupervised()) void peer.start(true);
+    if (peer && !peer.isSupervised()) void monitor.waitFor([peer.start()]);
   }, MEMBER_POLL_MS).unref();
 
   // Start in parallel: each process waits for the sockets and files that it needs.
-  const started = Promise.all(enabledProcesses.map(([, child]) => child.start(true, settings)));
+  const started = awaitStartUp(
+    monitor,
+    enabledProcesses.map(([, child]) => child.start(settings)),
+  );
   const restarts = await serveRestarts(context, {
     processes,
+    monitor,
     started,
     readSettings,
     useSettings(next) {
@@ -73,15 +79,12 @@ export async function superviseGateway(
       settings = next;
     },
   });
-  const notReady = (await started).flatMap((problem, index) =>
-    problem === null ? [] : [`  ${enabledProcesses[index]?.[0]}: ${problem}`],
-  );
+  const notReady = (await started).map(({ name, problem }) => `  ${name}: ${problem}`);
   // Keep going: the other processes work, and the admin UI may be the way to fix it.
   if (notReady.length > 0)
     console.log(['Sealgate is running, but these processes are not ready yet:', ...notReady].join('\n'));
   void Promise.all(enabledProcesses.map(([, child]) => child.ready)).then(() => printReadyBanner(context));
   downtimes.gatewayReady();
-  notifyReady();
   return {
     async stop() {
       downtimes.gatewayStopping();

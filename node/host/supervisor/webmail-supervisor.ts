@@ -3,8 +3,9 @@ import { fileURLToPath } from 'node:url';
 import { requireStandaloneWebmail } from '#node/platform/config/webmail-only.ts';
 import type { ProcessContext, RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { endForwarding } from '#node/platform/syslog/forward-log.ts';
+import { awaitStartUp } from './await-start-up.ts';
 import { claimDataFolder } from './claim-data-folder.ts';
-import { notifyReady } from './notify-ready.ts';
+import { StartMonitor } from './start-monitor.ts';
 import { createSupervisedProcess } from './supervised-process.ts';
 
 const MAIN = fileURLToPath(new URL('../../main.ts', import.meta.url));
@@ -16,12 +17,11 @@ export async function superviseWebmail(
   const { port, linkPort } = requireStandaloneWebmail(context.settings);
   await claimDataFolder(context, ['webmail']);
   const webmail = createSupervisedProcess('webmail', { main: MAIN, args }, () => context);
-  const problem = await webmail.start(true, context.settings);
-  if (problem !== null) console.log(`The webmail server is not ready yet: ${problem}`);
+  const [failed] = await awaitStartUp(new StartMonitor(new Map()), [webmail.start(context.settings)]);
+  if (failed) console.log(`The webmail server is not ready yet: ${failed.problem}`);
   void webmail.ready.then(() =>
     console.log(`The webmail server is ready: port ${port} for browsers, port ${linkPort} for gateways.`),
   );
-  notifyReady();
   return {
     async stop() {
       await webmail.stop();

@@ -1,10 +1,11 @@
 /** Lets a starting process wait for something that it cannot run without, such as another process. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Log } from './log.ts';
+import { beginWait } from './start-status.ts';
 
 const RETRY_MS = 1000;
 
-/** Retries for as long as the error is transient, and logs one line when the wait begins. */
+/** Retries for as long as the error is transient, and reports the wait when it begins. */
 export async function waitFor<T>(
   log: Pick<Log, 'warn'>,
   description: string,
@@ -12,13 +13,19 @@ export async function waitFor<T>(
   isTransient: (error: unknown) => boolean,
   retryMs: number = RETRY_MS,
 ): Promise<T> {
-  for (let isFirst = true; ; isFirst = false) {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (!isTransient(error)) throw error;
-      if (isFirst) log.warn({ reason: (error as Error).message }, `waiting for ${description}`);
+  let endWait: (() => void) | undefined;
+  try {
+    for (;;) {
+      try {
+        return await attempt();
+      } catch (error) {
+        if (!isTransient(error)) throw error;
+        if (!endWait) log.warn({ reason: (error as Error).message }, `waiting for ${description}`);
+        endWait ??= beginWait(description);
+      }
+      await sleep(retryMs);
     }
-    await sleep(retryMs);
+  } finally {
+    endWait?.();
   }
 }

@@ -3,7 +3,7 @@
  *
  * The ledger may start after its callers or restart, so calls are retried for LEDGER_WAIT_MS before they fail with
  * `disconnected`. That is safe because all are idempotent: appends by their ids, vault puts by their names. A
- * subscription resumes from its position, however long that takes.
+ * process that is still starting waits however long that takes, and so does a subscription, which resumes from its position.
  */
 
 import { LogError, type Position, type StoredEvent, type Subscription } from '#consensus/event-log.ts';
@@ -11,6 +11,7 @@ import { decodeRecordList } from '#consensus/record-list.ts';
 import { createIpcClient, IpcError, type IpcStream } from '#node/platform/ipc/client.ts';
 import type { Call, Request } from '#node/platform/ipc/port.ts';
 import { pause } from '#node/platform/runtime/pause.ts';
+import { beginWait, isStarting } from '#node/platform/runtime/start-status.ts';
 import type { ClusterPort } from './cluster-port.ts';
 import { markOutcomeUnknown } from './execute.ts';
 import { type LedgerPort, SNAPSHOT_BYTES_MAX } from './port.ts';
@@ -179,13 +180,20 @@ export async function retryWhileDisconnected<T>(
   closed: AbortSignal,
 ): Promise<T> {
   const untilMs = performance.now() + waitMs;
-  for (let pauseMs = RETRY_MIN_MS; ; pauseMs = Math.min(pauseMs * 2, RETRY_MAX_MS)) {
-    try {
-      return await call();
-    } catch (error) {
-      if (!isDisconnected(error) || closed.aborted || performance.now() >= untilMs) throw error;
+  let endWait: (() => void) | undefined;
+  try {
+    for (let pauseMs = RETRY_MIN_MS; ; pauseMs = Math.min(pauseMs * 2, RETRY_MAX_MS)) {
+      try {
+        return await call();
+      } catch (error) {
+        if (!isDisconnected(error) || closed.aborted) throw error;
+        if (isStarting()) endWait ??= beginWait('the event log');
+        else if (performance.now() >= untilMs) throw error;
+      }
+      await pause(pauseMs, closed);
     }
-    await pause(pauseMs, closed);
+  } finally {
+    endWait?.();
   }
 }
 

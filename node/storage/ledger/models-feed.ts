@@ -12,6 +12,7 @@ import type { Head, StoredEvent } from '#consensus/event-log.ts';
 import { isRedaction } from '#consensus/redaction.ts';
 import { Lock } from '#domain/kernel/lock.ts';
 import { collectGarbage } from '#node/platform/runtime/collect-garbage.ts';
+import { formatCount, reportStartProgress } from '#node/platform/runtime/start-status.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { READ_MODELS_FORMAT, ReadModels } from '#projections/read-models.ts';
@@ -189,6 +190,7 @@ export async function subscribeReadModels(
       if (staleFrom !== null) await rebuild();
     }
     wakeWaiters();
+    if (!batch.caughtUp) reportStartProgress(() => `read ${formatCount(models.position)} events`);
     if (saveSnapshots && batch.caughtUp && models.position - savedPosition >= saveEveryEvents) {
       void saveLock.run(() => save(saveEveryEvents));
     }

@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { beginWait } from '#node/platform/runtime/start-status.ts';
 
 const WARN_AFTER_MS = 10_000; // `keys` normally writes it sooner.
 const RETRY_MS = 50;
@@ -17,11 +18,13 @@ export type SpoolPublicKey = () => Uint8Array;
 
 export async function waitForSpoolPublicKey(path: string, log: Pick<Log, 'warn'>): Promise<SpoolPublicKey> {
   const warningTimer = setTimeout(() => log.warn({ path }, 'waiting for the spool key'), WARN_AFTER_MS);
+  const endWait = beginWait('the spool key');
   let key = readKey(path);
   while (key === null) {
     await sleep(RETRY_MS);
     key = readKey(path);
   }
+  endWait();
   clearTimeout(warningTimer);
   let current = key;
   let readAtMs = performance.now();

@@ -18,7 +18,7 @@ import { until } from './until.ts';
 const COMPILE_CACHE = join(process.cwd(), '.build', 'compile-cache'); // The same as in the launcher.
 /** Node's compile cache, shared by the processes of all gateways. It saves a third of the start-up work. */
 const SHARED_CACHE = join(process.cwd(), '.build', 'gateway-cache');
-const READY_MS = 180_000; // Allows for a busy two-core machine that generates RSA keys, or a gateway that first copies a cluster's log.
+const READY_MS = 180_000; // Allows for a busy two-core machine that generates RSA keys.
 
 /** How Node reports an uncaught error that can only be a bug. */
 const BUG = /^(?:Reference|Type|Syntax)Error: .*(?:\n {4}at .*){1,3}/m;
@@ -112,11 +112,17 @@ export async function runGateway(
     started.once('close', () => {
       hasEnded = true;
     });
-    await until(
-      () => hasEnded || output.includes('is ready'),
-      READY_MS,
-      () => `gateway not ready:\n${output}`,
-    );
+    const isOver = (): boolean => hasEnded || output.includes('is ready');
+    // The supervisor reports a slow start, such as the copying of a cluster's log, for as long as it makes progress.
+    const countReports = (): number => output.match(/^Starting /gm)?.length ?? 0;
+    while (!isOver()) {
+      const reports = countReports();
+      await until(
+        () => isOver() || countReports() > reports,
+        READY_MS,
+        () => `gateway not ready:\n${output}`,
+      );
+    }
     if (hasEnded) throw new Error(`the gateway exited during start-up:\n${output}`);
   }
 

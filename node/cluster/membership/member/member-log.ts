@@ -9,6 +9,7 @@ import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { fetchLogRecords } from '#node/cluster/membership/generation/log-segments.ts';
 import { type PeerClient, PeerError } from '#node/cluster/peer/link/peer-client.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { formatCount, reportStartProgress } from '#node/platform/runtime/start-status.ts';
 import { assertLogReadable } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
@@ -59,7 +60,7 @@ export function createPeerLog(client: PeerClient, file: () => ClusterFile): Peer
   };
 }
 
-/** Resolves when the log has reached the position, and logs progress periodically. */
+/** Resolves when the log has reached the position, and reports progress meanwhile. */
 export async function waitForPosition(
   log: Pick<ReplicatedEventLog, 'status'>,
   position: bigint,
@@ -68,8 +69,9 @@ export async function waitForPosition(
 ): Promise<void> {
   let logAtMs = performance.now() + PROGRESS_LOG_INTERVAL_MS;
   while (log.status().localHead < position && !stop.aborted) {
+    const { localHead, reason } = log.status();
+    reportStartProgress(() => `copied ${formatCount(localHead)} of ${formatCount(position)} events`);
     if (performance.now() > logAtMs) {
-      const { localHead, reason } = log.status();
       logger.info({ at: String(localHead), of: String(position), reason }, 'catching up with the cluster');
       logAtMs = performance.now() + PROGRESS_LOG_INTERVAL_MS;
     }

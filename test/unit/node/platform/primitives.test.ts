@@ -62,11 +62,11 @@ const PRIMITIVES: readonly Primitive[] = [
       'node/formats/inspection/tesseract.ts',
       'node/formats/render/chromium.ts',
       'node/host/supervisor/downtime-log.ts',
-      'node/host/supervisor/hang-watch.ts',
       'node/partners/webmail/front-end-supervisor.ts',
       'node/partners/webmail/sessions.ts',
       'node/platform/ipc/heartbeat.ts',
       'node/platform/ipc/unix-listener.ts',
+      'node/platform/runtime/progress.ts',
       // An exception is a bug, and must end the process.
       'node/admin/cli/demo-pair/session.ts',
       'node/cluster/membership/member/external-etcd-jobs.ts',
@@ -79,6 +79,7 @@ const PRIMITIVES: readonly Primitive[] = [
       // They must not keep the process or thread alive.
       'node/admin/features/access/operators/session-outbox.ts',
       'node/cluster/shadow/holder/copy-folder.ts',
+      'node/host/supervisor/start-progress.ts',
       'node/platform/clock/clock-watch.ts',
       'node/platform/levels/log-level.ts',
       'node/platform/service-address/virtual-listeners.ts',

@@ -1,7 +1,7 @@
 /**
  * Records edits of `sealgate.yaml` when they take effect (docs/development/adr/0018-settings-on-the-page.md).
  *
- * Each process notes the version of the file that it has loaded in the record of its lock. When one starts with a version
+ * Each process notes the version of the file that it has loaded in the record of its lock. When one loads a version
  * that the audit log does not know, the difference is saved on disk, and appended once the log accepts it.
  */
 import { randomUUID } from 'node:crypto';
@@ -56,7 +56,8 @@ const foldersInEdit = new Set<string>();
 
 function listStarts({ layout }: FileDeps): ProcessStart[] {
   return PROCESS_NAMES.flatMap((name) => {
-    const { sinceMs: atMs = 0, settingsVersion: version } = readLockHolder(layout.root, name) ?? {};
+    const { sinceMs = 0, reloadedAtMs, settingsVersion: version } = readLockHolder(layout.root, name) ?? {};
+    const atMs = reloadedAtMs ?? sinceMs;
     // A process of an earlier version notes none.
     return typeof version === 'string' && Number.isSafeInteger(atMs) && atMs > 0
       ? [{ name, atMs, version }]

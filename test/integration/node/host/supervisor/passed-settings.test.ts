@@ -32,7 +32,9 @@ describe('the settings that the supervisor has just read', () => {
       log,
     }));
     t.after(() => kept.stop());
-    assert.equal(await kept.start(false, settings), null);
+    const start = kept.start(settings);
+    await start.settled;
+    assert.equal(start.problem, null);
     process.kill(readLockHolder(folder, 'fetch')!.pid, 'SIGKILL');
     await until(
       () => ends.length > 1,

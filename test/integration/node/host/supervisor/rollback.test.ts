@@ -6,7 +6,9 @@ import { dirname, join } from 'node:path';
 import { it } from 'node:test';
 import { pino } from 'pino';
 import { guardDemoMode } from '#node/host/supervisor/demo-guard.ts';
+import { PendingStart } from '#node/host/supervisor/pending-start.ts';
 import { serveRestarts } from '#node/host/supervisor/serve-restarts.ts';
+import { StartMonitor } from '#node/host/supervisor/start-monitor.ts';
 import type { SupervisedProcess } from '#node/host/supervisor/supervised-process.ts';
 import type { RestartReport } from '#node/host/supervisor/supervisor-client.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
@@ -25,11 +27,14 @@ function createLayout(t) {
 
 /** Reloads on a gateway whose `receive` fails to start. */
 async function reloadAndFail(context, supervisor, wayBack): Promise<RestartReport> {
-  const failing = { isSupervised: () => false, stop: async () => {}, start: async () => 'port in use' };
+  const start = new PendingStart('receive', () => null);
+  start.fail('port in use');
+  const failing = { isSupervised: () => false, stop: async () => {}, start: () => start };
   const server = await serveRestarts(
     { ...context, log: pino({ level: 'silent' }) },
     {
       processes: new Map([['receive', failing as unknown as SupervisedProcess]]),
+      monitor: new StartMonitor(new Map()),
       started: Promise.resolve(),
       ...supervisor,
     },

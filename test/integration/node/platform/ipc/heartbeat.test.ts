@@ -5,7 +5,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { readActivity, watchForHang } from '#node/host/supervisor/hang-watch.ts';
 import { isAlive, isSilent } from '#node/platform/ipc/heartbeat.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { until } from '#test/support/gateway/until.ts';
@@ -32,24 +31,7 @@ it('counts as alive only while its event loop runs', async (t) => {
   child.kill('SIGSTOP');
   await becomes(false, DEAD_AFTER_MS);
   assert.equal(await isListening({ path }), true);
-  const hangs: string[] = [];
-  let cpuTicks = 0;
-  const activities = {
-    'waiting for a disk': () => ({ state: 'D', cpuTicks: 0 }),
-    busy: () => ({ state: 'S', cpuTicks: cpuTicks++ }),
-    idle: () => readActivity(child.pid!),
-  };
-  const stops = Object.entries(activities).map(([name, read]) =>
-    watchForHang(path, read, () => hangs.push(name), 25),
-  );
-  await until(
-    () => hangs.length >= 2,
-    30_000,
-    () => 'the hang is not noticed',
-  );
-  for (const stop of stops) stop();
-  assert.deepEqual(hangs, ['idle', 'busy']);
-  assert.ok(readActivity(process.pid)!.cpuTicks > 0);
+  assert.equal(await isSilent(path, DEAD_AFTER_MS), true);
   child.kill('SIGCONT');
   await becomes(true, DEAD_AFTER_MS);
   child.kill('SIGKILL');

@@ -24,7 +24,12 @@ export function serveSupervisor({ settings, layout }: ProcessContext) {
     return report();
   }
   return startIpcServer<SupervisorPort>(layout.supervisorSocket, {
-    calls: { restart: report, reload, last: () => null },
+    calls: {
+      restart: report,
+      reload,
+      last: () => null,
+      progress: () => ({ isRestarting: false, starting: [] }),
+    },
     onError(error) {
       throw error;
     },
