@@ -1,4 +1,3 @@
-<<<<<<< Updated upstream
 /** Waits for the processes of `sealgate start`, and keeps the operator and systemd informed. */
 import { spawn } from 'node:child_process';
 import type { PendingStart } from './pending-start.ts';
@@ -30,13 +29,4 @@ function notifySystemd(...assignments: string[]): void {
   // Node.js cannot write to this kind of socket (sd_notify(3)).
   if (process.env.NOTIFY_SOCKET)
     spawn('systemd-notify', assignments, { stdio: 'ignore' }).on('error', () => {});
-=======
-/** Tells systemd that start-up has finished. */
-import { spawn } from 'node:child_process';
-
-export function notifyReady(): void {
-  // Node.js cannot write to this kind of socket (sd_notify(3)).
-  if (process.env.NOTIFY_SOCKET)
-    spawn('systemd-notify', ['--ready'], { stdio: 'ignore' }).on('error', () => {});
->>>>>>> Stashed changes
 }
