@@ -4,6 +4,7 @@
  */
 
 import type { LocalLog } from '#consensus/local-log.ts';
+import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import type {
   Admission,
@@ -93,9 +94,17 @@ export interface RecoverRequest {
   readonly cancel: boolean;
 }
 
+/** The shared settings with which a cluster begins. */
+export interface FoundingSettings {
+  /** The values from the founder's `sealgate.yaml`. Null if it keeps them, and changes are not shared by default. */
+  readonly moved: readonly SharedValue[] | null;
+  /** For the entries that have no value after that. */
+  readonly defaults: readonly SharedValue[];
+}
+
 export interface ClusterAdministration {
   /** Turns a standalone gateway into a cluster of one. The ledger is reopened afterwards. */
-  formCluster(meta: CommandMeta): Promise<void>;
+  formCluster(settings: FoundingSettings, meta: CommandMeta): Promise<void>;
   createToken(role: GatewayRole | 'auto', meta: CommandMeta): Promise<NewToken>;
   /** The token determines the role and the operator on whose behalf the member is admitted. */
   admit(request: JoinRequest): Promise<Admission>;
@@ -110,7 +119,7 @@ export interface ClusterAdministration {
 
 /** The calls that the `ledger` process serves, including those for cluster administration. */
 export interface ClusterCalls extends LedgerCalls {
-  'cluster.form'(params: { meta: CommandMeta }): void;
+  'cluster.form'(params: { settings: FoundingSettings; meta: CommandMeta }): void;
   'cluster.token'(params: { role: GatewayRole | 'auto'; meta: CommandMeta }): NewToken;
   'cluster.admit'(request: JoinRequest): Admission;
   'cluster.remove'(params: { request: RemoveRequest; meta: CommandMeta }): void;

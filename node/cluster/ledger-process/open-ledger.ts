@@ -4,6 +4,7 @@
  */
 
 import { LevelEventLog } from '#consensus/level-event-log.ts';
+import { Lock } from '#domain/kernel/lock.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import {
   type ClusterAdministration,
@@ -12,6 +13,7 @@ import {
 } from '#node/cluster/administration/port.ts';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import type { FormClusterPorts } from '#node/cluster/membership/member/form-cluster.ts';
+import { discardFormation, endFormation } from '#node/cluster/membership/member/formation.ts';
 import { createKeysClient } from '#node/pki/keys/client.ts';
 import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -36,15 +38,17 @@ export async function openLedger(
 ): Promise<OpenedLedger> {
   const file = readClusterFile(context.layout);
   if (!file) return openStandalone(context, identity, reopen);
+  await discardFormation(context.layout);
   const { openMember } = await import('#node/cluster/membership/member/open-member.ts'); // Loaded lazily, so that a standalone gateway spends no memory on the etcd client.
   return openMember(context, identity, file, reopen);
 }
 
 async function openStandalone(
-  { settings, layout }: ProcessContext,
+  context: ProcessContext,
   identity: LedgerIdentity,
   reopen: () => void,
 ): Promise<OpenedLedger> {
+  const { settings, layout } = context;
   const { clusterId, node, signer, verifyKey } = identity;
   const log = await LevelEventLog.open({
     folder: layout.ledger,
@@ -56,6 +60,10 @@ async function openStandalone(
     await log.close();
     throw error;
   });
+  if (await endFormation(layout, logAsLedger(log))) {
+    await log.close();
+    return openLedger(context, identity, reopen);
+  }
   const keys = createKeysClient(layout);
   const cluster = createStandaloneCluster(settings, identity);
   const append = createGatedAppend(log, () => cluster.view());
@@ -118,6 +126,7 @@ function createStandaloneCluster(settings: Settings, { clusterId, node }: Ledger
 
 /** ClusterAdministration of a standalone gateway, which can only form a cluster. */
 function createStandaloneAdministration(ports: FormClusterPorts, reopen: () => void): ClusterAdministration {
+  const forming = new Lock(); // A caller that was killed may repeat its request while the first one still runs.
   const rejectNotMember = async (): Promise<never> => {
     throw new ClusterError(
       'not-member',
@@ -125,10 +134,13 @@ function createStandaloneAdministration(ports: FormClusterPorts, reopen: () => v
     );
   };
   return {
-    async formCluster(meta) {
+    async formCluster(settings, meta) {
       const { formCluster } = await import('#node/cluster/membership/member/form-cluster.ts'); // Loaded lazily, because it pulls in the etcd client.
-      await formCluster(ports, meta);
-      reopen();
+      try {
+        await forming.run(() => formCluster(ports, settings, meta));
+      } finally {
+        if (readClusterFile(ports.layout)) reopen();
+      }
     },
     createToken: rejectNotMember,
     admit: rejectNotMember,

@@ -201,7 +201,7 @@ function clusterCalls(cluster: ClusterPort, administration: ClusterAdministratio
     'cluster.claimSpool': ({ node, epoch }) => cluster.claimSpool(node, epoch),
     'cluster.renewSpool': ({ epoch }) => cluster.renewSpool(epoch),
     'cluster.isLeader': ({ job }) => cluster.isLeader(job),
-    'cluster.form': ({ meta }) => administration.formCluster(meta),
+    'cluster.form': ({ settings, meta }) => administration.formCluster(settings, meta),
     'cluster.token': ({ role, meta }) => administration.createToken(role, meta),
     'cluster.admit': (request) => administration.admit(request),
     'cluster.remove': ({ request, meta }) => administration.remove(request, meta),

@@ -31,7 +31,7 @@ export const nodeCasSchema = z.strictObject({
 
 export const partialNodeCasSchema = nodeCasSchema.partial();
 
-const clusterFileSchema = z.strictObject({
+export const clusterFileSchema = z.strictObject({
   format: z.literal(1),
   clusterId: z.uuid(),
   /** Counts the etcd clusters that have ordered this log. Recovering from a lost majority increments it. */

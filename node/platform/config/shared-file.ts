@@ -12,6 +12,8 @@ export const sharedFileSchema = z.object({
   revision: z.number().int().nonnegative(),
   /** The values of all scopes, so that the file stays valid if the gateway moves to another site. */
   values: z.array(z.object({ scope: z.string(), name: z.string(), value: z.string() })),
+  /** Set until the supervisor has restarted the processes with these values. */
+  needsReload: z.boolean().optional(),
   /** Newer settings with which this gateway did not start. */
   failed: z.object({ version: z.string(), problem: z.string() }).optional(),
 });

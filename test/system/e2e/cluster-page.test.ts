@@ -171,7 +171,10 @@ describe('the cluster page', () => {
   });
 
   it('creates a cluster, and a token that is shown once', async (t) => {
-    t.mock.method(web.services.settings, 'initCluster', async () => null);
+    const { settings } = web.services;
+    const formOnly: typeof settings.initCluster = (_input, _actor, formCluster) =>
+      formCluster({ moved: null, defaults: [] }).then(() => null);
+    t.mock.method(settings, 'initCluster', formOnly);
     fake.cluster = single;
     await page.goto(`${web.url}/cluster`);
     await page.getByText('This gateway is standalone').waitFor();

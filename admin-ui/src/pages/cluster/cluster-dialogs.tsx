@@ -8,6 +8,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { TextError } from '#ui/api/error-text.ts';
 import { CLUSTER_QUERIES } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { ClusterMember, ClusterStatus } from '#ui/api/types.ts';
@@ -88,13 +89,20 @@ function CreateClusterDialog({ onClose }: { onClose(): void }) {
   const plan = useQuery(trpc.cluster.plan.queryOptions());
   const isDemo = useSession().mailbox; // A gateway in demo mode shares no settings.
   const form = useForm({ isShared: !isDemo });
+
+  async function create(reason: string): Promise<void> {
+    const shared = await api.cluster.init.mutate({ keepSettings: !form.values.isShared, reason });
+    if (shared?.outcome.kind === 'put-back')
+      throw new TextError('cluster.form.fileRestored', { file: shared.file, cause: shared.outcome.problem });
+  }
+
   return (
     <ReasonDialog
       {...dialogTexts(t, 'cluster.form')}
       needsReason={false}
       blocked={!plan.isSuccess}
       onClose={onClose}
-      onConfirm={(reason) => api.cluster.init.mutate({ keepSettings: !form.values.isShared, reason })}
+      onConfirm={create}
       success={t('cluster.form.done')}
       invalidates={CLUSTER_QUERIES}
     >

@@ -16,13 +16,11 @@ import { formatAlertLines } from '../core/alert-lines.ts';
 import {
   type Commands,
   command,
-  dryRun,
   dryRunOptions,
   flag,
   option,
   optionalReason,
   requireOption,
-  UsageError,
 } from '../core/command.ts';
 import { failOn } from '../core/errors.ts';
 import { joinParameters, readJoinToken } from '../core/join-token.ts';
@@ -33,6 +31,7 @@ import { divergedCommands } from './cluster-diverged.ts';
 import { drillCommand } from './cluster-drill.ts';
 import { endpointCommands } from './cluster-endpoints.ts';
 import { formatHistory, hasHistoryProblem } from './cluster-history.ts';
+import { initCommand } from './cluster-init.ts';
 import {
   describeDeparture,
   describeReplacement,
@@ -43,7 +42,6 @@ import {
 import { chooseCutOffAfterJoin, saveCutOffChoice, TOKEN_HINT, whenCutOffOption } from './cluster-sites.ts';
 import { describeSwitchover, switchoverCommand } from './cluster-switchover.ts';
 import { upgradeCommand } from './cluster-upgrade.ts';
-import { awaitRestart, describeSettingsOutcome, formatSharePlan } from './config-outcome.ts';
 import { showWitnessStatus } from './witness-status.ts';
 
 type Status = Output<'cluster.status'>;
@@ -52,9 +50,6 @@ type Member = Status['members'][number];
 const INIT_TIMEOUT_MS = 30_000;
 const INIT_POLL_MS = 100;
 const ETCD_STOP_TIMEOUT_MS = 10_000; // After that, etcd is killed.
-
-const NO_DOWNGRADE_NOTE =
-  'Gateways of an older release can then no longer join, and this one cannot be downgraded.';
 
 export const commands: Commands = {
   'cluster status': command({
@@ -79,57 +74,7 @@ export const commands: Commands = {
     },
   }),
 
-  'cluster init': command({
-    summary: 'Make this gateway the first member of a cluster, keeping its log',
-    details: `It edits sealgate.yaml: the settings move into the event log, so that gateways that join have them too. Pass --keep-settings if the file is under configuration management. Either way, it records the failover defaults of a new cluster. ${NO_DOWNGRADE_NOTE}`,
-    options: {
-      keepSettings: flag('Leave the settings in sealgate.yaml, and do not share changes by default'),
-      external: flag('Use your own etcd, as set in cluster.external'),
-      dryRun,
-      reason: optionalReason,
-    },
-    async run({ api, print, settings }, { external, keepSettings, dryRun, reason }) {
-      const isExternal = settings.cluster.external !== undefined;
-      if (isExternal && !external)
-        throw new UsageError(
-          'sealgate.yaml names an external etcd (cluster.external): pass --external, or remove the setting',
-        );
-      if (external && !isExternal)
-        throw new UsageError(
-          '--external needs cluster.external in sealgate.yaml (endpoints, ca, clientCertificate, key, prefix)',
-        );
-      const plan = await api.cluster.plan.query();
-      if (dryRun) {
-        const shared = keepSettings || settings.tryOut ? null : await api.settings.sharePlan.query({});
-        const isEdited =
-          shared?.isWritable && shared.rows.some(({ action }) => action === 'shared' || action === 'dropped');
-        print(
-          { plan, shared },
-          plan,
-          shared && formatSharePlan(shared),
-          isEdited
-            ? `This edits ${shared.file}. If the file is under configuration management, pass --keep-settings.`
-            : null,
-          `The failover defaults of a new cluster are recorded in the event log. ${NO_DOWNGRADE_NOTE}`,
-        );
-        return true;
-      }
-      const shared = await api.cluster.init.mutate({ keepSettings, reason });
-      // The defaults of a new cluster take effect with a restart of some processes.
-      const restarted = await awaitRestart(api, { kind: 'restarting', problem: '' });
-      const problems = [shared?.outcome, restarted].filter((outcome) => !!outcome?.problem);
-      print(
-        { plan, shared, done: true },
-        'this gateway is a cluster now; add members with: sealgate cluster token',
-        plan,
-        shared && formatSharePlan(shared),
-        problems.map((outcome) => outcome && describeSettingsOutcome(outcome)),
-        shared?.outcome.kind === 'put-back' &&
-          `The settings are still shared, but ${shared.file} overrides them. Correct the problem, then run: sealgate config share`,
-      );
-      return problems.every((outcome) => outcome?.kind !== 'put-back');
-    },
-  }),
+  'cluster init': initCommand,
 
   'cluster token': command({
     summary: 'Create a single-use join token, valid for an hour',

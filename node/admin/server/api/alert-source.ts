@@ -90,6 +90,7 @@ const KINDS: Readonly<Record<AlertCode, AlertKind>> = {
   'setting-ignored': gatewayAlert('/'),
   'settings-differ': clusterAlert('/system/settings', 'config compare'),
   'settings-not-applied': gatewayAlert('/system/settings', 'config compare'),
+  'failover-not-set': clusterAlert('/cluster', 'config set {{name}} {{value}} --cluster --reason "failover"'),
   'log-unreachable': gatewayAlert('/'),
   'log-damaged': gatewayAlert('/log'),
   'log-not-writable': gatewayAlert('/cluster'),

@@ -25,9 +25,8 @@ export interface RefusalParams {
   'cloud.nameInUse': { host: string; name: string };
   'cluster.cannotHandOver': { gateway: string };
   'cluster.created': { cause: Cause };
-  'cluster.createdFileOverrides': { file: string; cause: Cause; commands: string };
-  'cluster.createdNotShared': { cause: Cause; commands: string };
-  'cluster.createdWithoutDefaults': { cause: Cause; commands: string };
+  'cluster.creationUnknown': { cause: Cause };
+  'cluster.notCreated': { cause: Cause };
   'cluster.noGateway': { gateway: string };
   'cluster.notWritable': { detail: string };
   'cluster.runElsewhere': { gateway: string };

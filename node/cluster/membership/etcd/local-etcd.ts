@@ -21,7 +21,7 @@ import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { recordEtcdVersion } from './data-version.ts';
 import { checkEtcdBinary } from './etcd-binary.ts';
-import { type EtcdProcess, ensureEtcd, findEtcdPid } from './etcd-process.ts';
+import { type EtcdProcess, ensureEtcd, findEtcdPid, lastEtcdLogLine } from './etcd-process.ts';
 
 const READY_TIMEOUT_MS = 30_000; // etcd replays its log, which takes seconds after a crash under load.
 const POLL_MS = 100;
@@ -122,7 +122,7 @@ export async function waitForEtcd(
       // Not ready yet.
     }
     if (findEtcdPid(folder) === null)
-      throw new ClusterError('engine-failed', `etcd has ended; see ${logFile}`);
+      throw new ClusterError('engine-failed', `etcd has ended: ${lastEtcdLogLine(folder)}`);
     if (performance.now() > deadlineMs)
       throw new ClusterError('engine-failed', `etcd does not answer on ${address}; see ${logFile}`);
     await sleep(POLL_MS);

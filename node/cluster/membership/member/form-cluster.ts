@@ -2,14 +2,22 @@
  * Turns a standalone gateway into a cluster of one: creates the CAs and certificates, starts etcd with one voter
  * (unless it is external), and records the first events.
  *
- * The gateway stays standalone until the last step, which writes `cluster.json`. An interrupted attempt can be retried
- * and reuses what already exists.
+ * One append records the cluster and its settings. Everything before it is undone if it does not happen, and everything
+ * after it is completed (formation.ts).
  */
 import { enableAuthentication, grantGatewayAccess } from '#consensus/etcd/gateway-access.ts';
+import type { NewEvent } from '#consensus/event-log.ts';
+import {
+  SHARED_SETTINGS_STREAM,
+  type SharedValue,
+  sharedSettingsDecider,
+} from '#domain/admin/setup/shared-settings.ts';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { MemberDetails } from '#domain/cluster/cluster-messages.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { foldStream } from '#domain/kernel/decider.ts';
 import { ClusterError, clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
+import type { FoundingSettings } from '#node/cluster/administration/port.ts';
 import {
   type CaKeys,
   createNodeCas,
@@ -23,9 +31,9 @@ import {
 import { NODE_CERTIFICATES } from '#node/cluster/membership/certificate-names.ts';
 import {
   CLUSTER_FILE_DEFAULTS,
+  type ClusterFile,
   readClusterFile,
   toKnownMember,
-  writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
 import { createEtcdAdministration, etcdPrefix } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { checkBeforeInit } from '#node/cluster/membership/etcd/external-etcd.ts';
@@ -38,9 +46,16 @@ import {
 } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { ownAddresses, toMemberHosts } from '#node/cluster/membership/own-addresses.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { type CommandMeta, execute, loadState } from '#node/storage/ledger/execute.ts';
+import {
+  appendWithRetry,
+  type CommandMeta,
+  loadState,
+  metaForStep,
+  toNewEvent,
+} from '#node/storage/ledger/execute.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { beginFormation, endFormation } from './formation.ts';
 
 const FIRST_GENERATION = 1;
 const FIRST_KEY_VERSION = 1;
@@ -51,13 +66,34 @@ export interface FormClusterPorts extends EtcdLocation {
   readonly keys: CaKeys & Pick<KeysPort, 'nodeKey'>;
 }
 
-/** Rejects with ClusterError. The ledger must be reopened afterwards. */
-export async function formCluster(ports: FormClusterPorts, meta: CommandMeta): Promise<void> {
-  const { layout, settings, identity, ledger, keys } = ports;
-  const { clusterId, node, publicKey } = identity;
+/** Rejects with ClusterError. The ledger must be reopened if the gateway has a cluster file afterwards. */
+export async function formCluster(
+  ports: FormClusterPorts,
+  founding: FoundingSettings,
+  meta: CommandMeta,
+): Promise<void> {
+  const { layout, ledger } = ports;
   if (readClusterFile(layout))
     throw new ClusterError('already-member', 'This gateway is a member of a cluster.');
-  const state = await loadState(ledger, clusterDecider, CLUSTER_STREAM);
+  try {
+    await prepareAndCommit(ports, founding, meta);
+  } finally {
+    await endFormation(layout, ledger);
+  }
+}
+
+async function prepareAndCommit(
+  ports: FormClusterPorts,
+  founding: FoundingSettings,
+  meta: CommandMeta,
+): Promise<void> {
+  const { layout, settings, identity, ledger, keys } = ports;
+  const { clusterId, node, publicKey } = identity;
+  const stored = await ledger.readStream(CLUSTER_STREAM);
+  // It is already formed if an earlier release was interrupted before it wrote the cluster file.
+  const state = foldStream(clusterDecider, stored);
+  if (state.status === 'formed' && (state.members.length > 1 || state.generation > FIRST_GENERATION))
+    throw clusterRefusalError('already-formed');
   const { atMs } = meta;
   const { external } = settings.cluster;
   const isExternal = external !== undefined;
@@ -79,7 +115,6 @@ export async function formCluster(ports: FormClusterPorts, meta: CommandMeta): P
   const hosts = toMemberHosts(node, addresses);
   writeCertificates(layout.cluster, await issueCertificates(keys, authorities, hosts, publicKeys, atMs));
   writeCas(layout.cluster, authorities);
-  if (!external) await startFirstMember(ports, founder);
   const command = {
     type: 'FormCluster',
     clusterId,
@@ -88,11 +123,14 @@ export async function formCluster(ports: FormClusterPorts, meta: CommandMeta): P
     at: atMs,
     external: isExternal,
   } as const;
-  if (state.status === 'single') {
-    const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, command, meta);
-    if (result.kind === 'refused') throw clusterRefusalError(result.refusal);
-  }
-  writeClusterFile(layout, {
+  const decision = clusterDecider.decide(command, state);
+  const clusterEvents = decision.kind === 'refused' ? [] : decision.events;
+  const batch = [
+    ...clusterEvents.map((event, index) => toNewEvent(clusterDecider, CLUSTER_STREAM, event, meta, index)),
+    ...(await draftSettingsEvents(ports, founding, metaForStep(meta, 'settings'))),
+  ];
+  if (batch[0] === undefined) throw clusterRefusalError('already-formed');
+  const file: ClusterFile = {
     format: 1,
     clusterId,
     generation: FIRST_GENERATION,
@@ -103,7 +141,35 @@ export async function formCluster(ports: FormClusterPorts, meta: CommandMeta): P
     forming: true,
     members: [toKnownMember({ ...founder, role: isExternal ? 'gateway' : 'voter' })],
     ...CLUSTER_FILE_DEFAULTS,
-  });
+  };
+  beginFormation(layout, { eventId: batch[0].id, file });
+  if (!external) await startFirstMember(ports, founder);
+  await appendWithRetry(ledger, batch, { stream: CLUSTER_STREAM, version: stored.length });
+}
+
+/** The defaults are the last change, so that a failed restart cannot roll back the values that have left the file. */
+async function draftSettingsEvents(
+  { settings, ledger }: FormClusterPorts,
+  { moved, defaults }: FoundingSettings,
+  meta: CommandMeta,
+): Promise<NewEvent[]> {
+  let state = await loadState(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM);
+  const drafts: NewEvent[] = [];
+  const change = (values: readonly SharedValue[], setAsDefault: boolean): void => {
+    const { revision } = state;
+    const fields = { gateway: settings.node, revision, values, setAsDefault, at: meta.atMs };
+    const decision = sharedSettingsDecider.decide({ type: 'ChangeSharedSettings', ...fields }, state);
+    if (decision.kind === 'refused') throw clusterRefusalError(decision.refusal);
+    for (const event of decision.events) {
+      drafts.push(toNewEvent(sharedSettingsDecider, SHARED_SETTINGS_STREAM, event, meta, drafts.length));
+      state = sharedSettingsDecider.evolve(state, event);
+    }
+  };
+  if (moved !== null) change(moved, true);
+  const isUnset = ({ scope, name }: SharedValue): boolean =>
+    !state.values.some((value) => value.scope === scope && value.name === name);
+  change(defaults.filter(isUnset), false);
+  return drafts;
 }
 
 /** The log records that an interrupted attempt chose the other kind of etcd. */

@@ -145,6 +145,7 @@ const HIDDEN_ON_CLUSTER_PAGE = [
 /** Whether `sealgate cluster` and the Cluster page show the alert. */
 export function isClusterAlert({ code, page, severity }: Alert): boolean {
   if (code === 'spool-nearly-full') return severity === 'red';
-  if (['mails-waiting', 'gateway-draining', 'gateway-stopped'].includes(code)) return true;
+  if (['mails-waiting', 'gateway-draining', 'gateway-stopped', 'settings-not-applied'].includes(code))
+    return true;
   return page === '/cluster' && !HIDDEN_ON_CLUSTER_PAGE.includes(code);
 }

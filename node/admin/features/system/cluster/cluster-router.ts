@@ -23,12 +23,13 @@ export const clusterRouter = router({
   status: readClusterStatus.query(({ ctx }) => ctx.services.cluster.status()),
   history: readClusterStatus.query(({ ctx }) => ctx.services.cluster.history()),
   plan: readCluster.query(({ ctx }) => ctx.services.cluster.plan()),
+  /** Creates a cluster with its failover settings, or nothing. Repeating it completes an interrupted call. */
   init: changeCluster
     .input(z.strictObject({ keepSettings: z.boolean().default(false), reason: optionalReason }))
-    .mutation(async ({ ctx, input }) => {
+    .mutation(({ ctx, input }) => {
       const actor = actorFromContext(ctx, input.reason);
-      await ctx.services.cluster.init(actor);
-      return ctx.services.settings.initCluster(input, actor);
+      const { cluster, settings } = ctx.services;
+      return settings.initCluster(input, actor, (founding) => cluster.init(founding, actor));
     }),
   token: mutationProcedure({
     access: 'cluster',

@@ -15,6 +15,7 @@ import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
+import type { FoundingSettings } from '#node/cluster/administration/port.ts';
 import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-binary.ts';
 import {
   describeExternalEtcd,
@@ -28,6 +29,7 @@ import { readCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
 import { resolveShadowMode } from '#node/cluster/shadow/protocol/holder-choice.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
+import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import { buildMemberRows, evaluateClusterCondition } from './cluster-members.ts';
 import type { ClusterMemberRow, ClusterStatus } from './cluster-types.ts';
 import { createDrainService } from './departures.ts';
@@ -61,6 +63,11 @@ const REFUSAL_CODES: Readonly<Record<string, RefusalCode>> = {
   removed: 'not-allowed',
 };
 
+function toClusterRefusal(error: Error & { code?: string }): Error {
+  const code = REFUSAL_CODES[error.code ?? ''];
+  return code ? new AdminRefusal(code, quotedText(error)) : toRefusal(error);
+}
+
 /** A gateway that is only busy must not count as having lost its copies. */
 const HISTORY_TIMEOUT_MS = 8000;
 
@@ -74,9 +81,8 @@ export function clusterService(
   const { cluster, peerProxy, settings, layout, ledger, models } = deps;
 
   const mapErrors = <T>(operation: Promise<T>): Promise<T> =>
-    operation.catch((error: Error & { code?: string }) => {
-      const code = REFUSAL_CODES[error.code ?? ''];
-      throw code ? new AdminRefusal(code, quotedText(error)) : toRefusal(error);
+    operation.catch((error: Error) => {
+      throw toClusterRefusal(error);
     });
 
   const { findDeparture, ...drainService } = createDrainService(deps, cluster, peerProxy);
@@ -107,7 +113,6 @@ export function clusterService(
       isCutOffChoiceOpen,
       advice: [
         ...details.advice,
-        ...pairAdvice(members, settings),
         ...(isCutOffChoiceOpen && hasMultipleSites(members) ? [cutOffChoiceAdvice(members)] : []),
       ],
       room: details.storage,
@@ -137,7 +142,7 @@ export function clusterService(
     history: async (): Promise<HistoryStatus> =>
       describeHistory(await deps.surveyHistory(HISTORY_TIMEOUT_MS)),
     ...replacementService,
-    /** The steps that `init` would take, one sentence each. Rejects if `init` would. */
+    /** The steps that `init` would take, one sentence each. Rejects if the cluster cannot be created, or exists. */
     async plan(): Promise<readonly string[]> {
       return [
         ...(await mapErrors(planInit())),
@@ -146,9 +151,15 @@ export function clusterService(
       ];
     },
     /** Turns a standalone gateway into a cluster with one voter. */
-    async init(actor: Actor) {
+    async init(founding: FoundingSettings, actor: Actor): Promise<void> {
       checkLogFormatFor(deps, 'SharedSettingsChanged'); // The defaults of a new cluster.
-      return mapErrors(cluster.formCluster(actor));
+      await cluster.formCluster(founding, actor).catch((error: Error) => {
+        const messageKey = isLogUnavailable(error) ? 'cluster.creationUnknown' : 'cluster.notCreated';
+        const cause = toClusterRefusal(error);
+        throw new AdminRefusal(cause instanceof AdminRefusal ? cause.code : 'unavailable', messageKey, {
+          cause,
+        });
+      });
     },
     /** `member` is a node ID or name. A running gateway must have handed over its messages, unless `force` is set. */
     remove: (request: { member: string; toPair: boolean; force: boolean }, actor: Actor) =>
@@ -242,21 +253,6 @@ function loopbackWarnings(settings: Settings): string[] {
       `other machines cannot reach etcd on ${etcd}, and a member cannot change that address: set cluster.etcd.address and cluster.etcd.advertiseHost in sealgate.yaml before you create the cluster`,
   ];
   return warnings.flatMap((warning) => (warning ? `warning: ${warning}` : []));
-}
-
-/** Advice on the failover features that are turned off for the standby of a pair. */
-function pairAdvice(members: readonly ClusterMemberRow[], { cluster }: Settings): string[] {
-  if (!members.some(({ role }) => role === 'standby')) return [];
-  const formatAdvice = (risk: string, setting: string): string =>
-    `if the voter fails, ${risk}; to change that: sealgate config set ${setting} --cluster --reason "failover"`;
-  return [
-    ...(cluster.takeoverAfterMs === 'never'
-      ? [formatAdvice('its messages wait for it', 'cluster.takeoverAfterMs 2m')]
-      : []),
-    ...(cluster.offlineLimitMs === 'off'
-      ? [formatAdvice('messages that need a new key or password wait', 'cluster.offlineLimitMs 72h')]
-      : []),
-  ];
 }
 
 function cutOffChoiceAdvice(members: readonly ClusterMemberRow[]): string {

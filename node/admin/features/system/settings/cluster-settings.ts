@@ -1,6 +1,7 @@
 /** The settings of the whole cluster as seen from this gateway: its background jobs, its peers' reports and its alerts. */
 
 import { z } from 'zod';
+import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { findLogFormat } from '#domain/kernel/log-format.ts';
 import { SECOND_MS } from '#domain/kernel/time-units.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
@@ -12,6 +13,7 @@ import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.
 import { readSharedFile } from '#node/platform/config/shared-file.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
+import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import type { SettingsApplier } from './apply-settings.ts';
 import {
   buildSettingsReport,
@@ -20,6 +22,7 @@ import {
   reportSchema,
   toGatewaySettings,
 } from './compare-gateways.ts';
+import { failoverAlerts, loadUnrecordedDefaults } from './failover-settings.ts';
 import { createSharedFollower } from './follow-shared.ts';
 import { isMember } from './plan-change.ts';
 import type { GatewayDifference, SettingsComparison } from './settings-types.ts';
@@ -49,6 +52,7 @@ function differenceAlert(all: readonly GatewayDifference[]): Alert[] {
 export function createClusterSettings(deps: ClusterSettingsDeps, applier: SettingsApplier) {
   const { settings, layout, cluster, peerProxy } = deps;
   let differences: readonly GatewayDifference[] = [];
+  let unrecorded: { revision: number; defaults: readonly SharedValue[] } | null = null;
   const absentSinceMs = new Map<string, number>();
 
   function isLongAbsent(node: string, isAbsent: boolean): boolean {
@@ -101,6 +105,20 @@ export function createClusterSettings(deps: ClusterSettingsDeps, applier: Settin
     return { gateways: gatewayReports.map((gateway) => toGatewaySettings(gateway, revision)), differences };
   }
 
+  /** A ledger that does not respond has its own alert. */
+  async function findFailoverAlerts(): Promise<Alert[]> {
+    if (!isMember(settings)) return [];
+    try {
+      const { revision, values } = await follower.current();
+      if (unrecorded?.revision !== revision)
+        unrecorded = { revision, defaults: await loadUnrecordedDefaults(deps.ledger) };
+      return failoverAlerts(settings, values, unrecorded.defaults);
+    } catch (error) {
+      if (isLogUnavailable(error)) return [];
+      throw error;
+    }
+  }
+
   const jobOptions = { runAtStart: true, detached: true };
   const jobs: Job[] = [
     { name: 'apply shared settings', intervalMs: SECOND_MS / 2, ...jobOptions, run: follower.poll },
@@ -117,10 +135,11 @@ export function createClusterSettings(deps: ClusterSettingsDeps, applier: Settin
     loadReports,
     compare,
     jobs,
-    alerts(): Alert[] {
+    async alerts(): Promise<Alert[]> {
       const problem = follower.problem();
       return [
         ...differenceAlert(differences),
+        ...(await findFailoverAlerts()),
         ...(problem === '' ? [] : [createAlert('amber', 'settings-not-applied', { problem })]),
       ];
     },

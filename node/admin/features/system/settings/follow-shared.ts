@@ -12,6 +12,7 @@ import {
   type SharedSettings,
   sharedSettingsDecider,
 } from '#domain/admin/setup/shared-settings.ts';
+import { onlyRecordsFailoverDefaults } from '#domain/cluster/failover-defaults.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
@@ -82,8 +83,9 @@ export function createSharedFollower(deps: SharedFollowerDeps) {
 
   async function handleFailure(shared: SharedSettings, file: SharedFile, problem: string): Promise<void> {
     const { revision, last } = shared;
+    const isOwnChange = last?.gateway === settings.node && last.problem === null;
     // If this gateway was already behind, the cause may be an earlier change.
-    if (last?.gateway === settings.node && last.problem === null && file.revision === revision - 1) {
+    if (isOwnChange && file.revision === revision - 1 && !onlyRecordsFailoverDefaults(last.entries)) {
       const at = Date.now();
       const meta = {
         requestId: randomUUID(),
@@ -115,13 +117,27 @@ export function createSharedFollower(deps: SharedFollowerDeps) {
     failure = null;
     // The marker tells this process's successor not to try the same settings again.
     const markFailed = (problem: string): SharedFile => ({ ...previous, failed: { version, problem } });
-    save(next);
+    save({ ...next, needsReload: true });
     const result = await supervisor.reload({
       path: layout.sharedSettings,
       text: formatSharedFile(markFailed('')),
     });
     if (result.kind === 'unsupervised') restartAdvice = result.problem;
     else if (result.kind === 'refused') save(markFailed(result.problem));
+    markReloaded();
+  }
+
+  /** Rereads the file, because the supervisor may have rolled it back. */
+  function markReloaded(): void {
+    const { needsReload, ...file } = readSharedFile(settings.data);
+    if (needsReload) save(file);
+  }
+
+  /** This process's predecessor was killed, possibly between saving the file and asking for the restart. */
+  async function resumeReload(): Promise<void> {
+    const result = await supervisor.reload();
+    if (result.kind === 'unsupervised') restartAdvice = result.problem;
+    markReloaded();
   }
 
   /** The problem of an earlier attempt with this version. A restart of the whole gateway allows another attempt. */
@@ -170,6 +186,7 @@ export function createSharedFollower(deps: SharedFollowerDeps) {
       if (!isMember(settings)) return;
       const shared = await current();
       const file = readSharedFile(settings.data);
+      if (file.needsReload) return applier.isBusy() ? undefined : applier.runExclusive(resumeReload);
       if (isApplied(file, shared)) {
         failure = null;
         waitingSinceMs = null;
@@ -187,8 +204,9 @@ export function createSharedFollower(deps: SharedFollowerDeps) {
         state,
         problem,
       });
-      if (applier.isBusy()) return withState('restarting');
-      if (isApplied(readSharedFile(settings.data), shared))
+      const file = readSharedFile(settings.data);
+      if (applier.isBusy() || file.needsReload) return withState('restarting');
+      if (isApplied(file, shared))
         return restartAdvice === '' ? withState('applied') : withState('restart-needed', restartAdvice);
       return failure?.revision === shared.revision
         ? withState('failed', failure.problem)

@@ -23,6 +23,7 @@ import type { ClusterSettings } from './cluster-settings.ts';
 import { findOverrides } from './compare-gateways.ts';
 import { rejectPortClashes } from './guarded-draft.ts';
 import { effectiveValue } from './host-parts.ts';
+import { createClusterInit } from './init-cluster.ts';
 import { type ChangePlan, defaultScope, isMember, planChange, type RequestedChange } from './plan-change.ts';
 import { listSettingsEntries, withoutPasswords } from './settings-entries.ts';
 import type {
@@ -31,6 +32,9 @@ import type {
   SettingsOutcome,
   SettingsPreview,
   SettingsState,
+  SharePlan,
+  ShareResult,
+  ShareTarget,
 } from './settings-types.ts';
 import { createSettingsSharing } from './share-settings.ts';
 
@@ -77,6 +81,7 @@ export function settingsService(
 ) {
   const { settings, ledger } = deps;
   const { follower } = cluster;
+  const sharing = createSettingsSharing(deps, applier, cluster);
 
   async function buildPlan(changes: readonly RequestedChange[]): Promise<ChangePlan> {
     const plan = planChange(settings, await follower.current().catch(throwRefusal), changes);
@@ -91,7 +96,11 @@ export function settingsService(
   }
 
   return {
-    ...createSettingsSharing(deps, applier, cluster),
+    sharePlan: async ({ differing }: { differing?: ShareTarget | undefined }): Promise<SharePlan> =>
+      (await sharing.prepareShare(differing)).plan,
+    share: ({ differing }: { differing?: ShareTarget | undefined }, actor: Actor): Promise<ShareResult> =>
+      sharing.share(differing, actor),
+    initCluster: createClusterInit(deps, applier, cluster, sharing),
     async state(): Promise<SettingsState> {
       // Read this first: the records are written before the gateway stops reporting a restart.
       const progress = await follower.progress().catch(throwRefusal);

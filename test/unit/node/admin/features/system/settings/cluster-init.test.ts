@@ -1,81 +1,206 @@
-/** What `cluster init` says about the settings: beforehand, and when one of its steps fails. */
+/** What `cluster init` does around the ledger's commit: when a step fails, when it is repeated, and in a dry run. */
 
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
-import { SHARED_SETTINGS_STREAM, sharedSettingsDecider } from '#domain/admin/setup/shared-settings.ts';
+import {
+  SHARED_SETTINGS_STREAM,
+  type SharedValue,
+  sharedSettingsDecider,
+} from '#domain/admin/setup/shared-settings.ts';
+import { FAILOVER_DEFAULTS } from '#domain/cluster/failover-defaults.ts';
+import {
+  failoverAlerts,
+  loadUnrecordedDefaults,
+} from '#node/admin/features/system/settings/failover-settings.ts';
+import { createSharedFollower } from '#node/admin/features/system/settings/follow-shared.ts';
+import { createClusterInit } from '#node/admin/features/system/settings/init-cluster.ts';
 import { createSettingsSharing } from '#node/admin/features/system/settings/share-settings.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { quotedText } from '#node/admin/server/api/refusal-text.ts';
-import { writeSettings } from '#node/platform/config/edit-settings.ts';
+import type { FoundingSettings } from '#node/cluster/administration/port.ts';
+import { type SettingsDraft, writeSettings } from '#node/platform/config/edit-settings.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
-import { loadState } from '#node/storage/ledger/execute.ts';
+import { formatSharedFile } from '#node/platform/config/shared-file.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';
 import { memoryLedger } from '#test/support/node/pki/keys/running-keys.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'sealgate-init-'));
 after(() => rmSync(root, { recursive: true }));
 
-type Step = 'sharing' | 'defaults' | 'write' | 'reload';
+const ROUTES = 'send: { routes: [{ domain: "*", host: relay.example }] }\n';
+const TAKEOVER = 'cluster.takeoverAfterMs';
+const OFFLINE = 'cluster.offlineLimitMs';
 
-/** Returns the error message, and the names of the values that reached the event log. */
-async function initFailingAt(step: Step, keepSettings = false): Promise<[string, string[]]> {
+/** A gateway's admin services over a ledger in memory. */
+function createGateway(text = ROUTES) {
   const file = join(mkdtempSync(join(root, 'gateway-')), 'sealgate.yaml');
-  writeFileSync(file, 'send: { routes: [{ domain: "*", host: relay.example }] }\n');
-  const memory = memoryLedger();
-  const append: typeof memory.append = (...request) => {
-    const isFirst = memory.events.size === 0;
-    if (step === (isFirst && !keepSettings ? 'sharing' : 'defaults'))
-      throw new AdminRefusal('not-writable', quotedText('No majority.'));
-    return memory.append(...request);
+  writeFileSync(file, text);
+  const settings = loadSettings(file, undefined);
+  const layout = dataLayout(settings.data);
+  const ledger = { ...memoryLedger(), head: async () => ({ position: 1n }) };
+  const state = {
+    members: [{ role: 'voter' }],
+    isDiskFull: false,
+    startProblem: '',
+    reloads: 0,
+    requests: 0,
   };
-  const ledger = { ...memory, append, head: async () => ({ position: 1n }) };
+  const nextActor = () => ({ actor: 'admin', reason: 'test', requestId: `${state.requests++}`, atMs: 1 });
   const current = () => loadState(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM);
-  const cluster = { view: async () => ({ mode: 'cluster', quorum: true, members: [{ role: 'voter' }] }) };
-  const applier: Partial<Parameters<typeof createSettingsSharing>[1]> = {
-    runExclusive: (work) => work(),
-    async writeFile(draft) {
-      if (step === 'reload') writeSettings(draft);
-      throw new Error('No space left.');
+  const applier = {
+    isBusy: () => false,
+    runExclusive: (work: () => unknown) => work(),
+    async writeFile(draft: SettingsDraft) {
+      if (state.isDiskFull) throw new Error('No space left.');
+      writeSettings(draft);
+      return { kind: 'in-force', problem: '' };
     },
   };
-  const sharing = createSettingsSharing(
-    { settings: loadSettings(file, undefined), ledger, cluster, feed: { waitForPosition() {} } } as never,
-    applier as never,
-    { follower: { current, save() {} } } as never,
-  );
-  const by = { actor: 'admin', reason: 'test', requestId: 'request', atMs: 1 };
-  const message = await sharing.initCluster({ keepSettings }, by).then(
-    () => 'no error',
-    (error: Error) => error.message,
-  );
-  return [message, (await current()).values.map(({ name }) => name)];
+  const deps = {
+    settings,
+    layout,
+    ledger,
+    log: { error() {} },
+    cluster: { view: async () => ({ mode: 'voter', quorum: true, members: state.members }) },
+    feed: { waitForPosition() {} },
+    models: {
+      get position() {
+        return state.requests++;
+      },
+    },
+  };
+  const supervisor = {
+    lastRestart: async () => null,
+    async reload() {
+      state.reloads++;
+      return state.startProblem ? { kind: 'refused', problem: state.startProblem } : { kind: 'done' };
+    },
+  };
+  const follower = createSharedFollower({
+    ...deps,
+    applier,
+    supervisor,
+    queryPeers: async () => [],
+  } as never);
+  const sharing = createSettingsSharing(deps as never, applier as never, { follower } as never);
+  const initCluster = createClusterInit(deps as never, applier as never, { follower } as never, sharing);
+
+  async function record(values: readonly SharedValue[], setAsDefault = false): Promise<void> {
+    const { revision } = await current();
+    const fields = { gateway: settings.node, revision, values, setAsDefault, at: 1 };
+    const command = { type: 'ChangeSharedSettings', ...fields } as const;
+    await execute(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM, command, nextActor());
+  }
+
+  async function formCluster({ moved, defaults }: FoundingSettings): Promise<void> {
+    if (moved) await record(moved, true);
+    await record(defaults);
+    writeDurable(layout.clusterFile, '{}');
+  }
+
+  return {
+    state,
+    layout,
+    follower,
+    current,
+    record,
+    formCluster,
+    init: (keepSettings = false, form = formCluster) => initCluster({ keepSettings }, nextActor(), form),
+    hasRoutesInFile: () => readFileSync(file, 'utf8').includes('relay.example'),
+    names: async () => (await current()).values.map(({ name }) => name),
+    alerts: async () =>
+      failoverAlerts(settings, (await current()).values, await loadUnrecordedDefaults(ledger)),
+    async rollBack(): Promise<void> {
+      const { revision } = await current();
+      const command = { type: 'RollBackSharedSettings', revision, problem: 'slow', at: 2 } as const;
+      await execute(ledger, sharedSettingsDecider, SHARED_SETTINGS_STREAM, command, nextActor());
+    },
+  };
 }
 
-it('says that the settings are shared if only the file could not be rewritten or reloaded', async () => {
-  const [message, names] = await initFailingAt('write');
-  assert.match(
-    message,
-    /^The cluster is created. The settings are shared, but .* could not be rewritten.*No space left.\nThen run: sealgate config share$/,
+it('says that the cluster exists if the file cannot be rewritten, and rewrites it when repeated', async () => {
+  const gateway = createGateway();
+  gateway.state.isDiskFull = true;
+  await assert.rejects(
+    gateway.init(),
+    /The cluster is created. The settings are shared, but .*No space left/,
   );
-  assert.ok(names.includes('send.routes') && names.includes('cluster.takeoverAfterMs'), names.join());
-  assert.match((await initFailingAt('reload'))[0], /is rewritten, but the gateway did not reload it/);
+  assert.deepEqual(await gateway.names(), ['send.routes', TAKEOVER, OFFLINE]);
+  await gateway.follower.poll();
+  gateway.state.isDiskFull = false;
+  await gateway.init();
+  assert.equal(gateway.hasRoutesInFile(), false);
 });
 
-it('names what is missing if the event log refuses a step', async () => {
-  const [message, names] = await initFailingAt('sharing');
-  assert.match(message, /its settings are not shared. No majority.\n.*config share; config set/);
-  assert.deepEqual(names, []);
-  assert.match(
-    (await initFailingAt('defaults'))[0],
-    /settings are shared, but .* defaults are not set.*\n.*config share; config set/,
-  );
-  assert.match(
-    (await initFailingAt('defaults', true))[0],
-    /created, but its failover defaults are not set.*\n.*commands: config set/,
-  );
+it('keeps the file if an earlier request created the cluster without sharing', async () => {
+  const gateway = createGateway();
+  const overtaken = async (): Promise<void> => {
+    await gateway.formCluster({ moved: null, defaults: FAILOVER_DEFAULTS });
+    throw new Error('This gateway is a member of a cluster.');
+  };
+  assert.equal(await gateway.init(false, overtaken), null);
+  await gateway.follower.poll();
+  assert.equal(await gateway.init(), null, 'nor does a repetition share them');
+  assert.equal(gateway.hasRoutesInFile(), true);
+  assert.deepEqual(await gateway.names(), [TAKEOVER, OFFLINE]);
+});
+
+it('is refused once another member has joined', async () => {
+  const gateway = createGateway();
+  await gateway.init();
+  gateway.state.members.push({ role: 'standby' });
+  await assert.rejects(gateway.init(), /already a member/);
+});
+
+it('never rolls back the failover settings, and reports that they are not in effect', async () => {
+  const gateway = createGateway();
+  await gateway.init(true);
+  gateway.state.startProblem = 'protect: it crashes';
+  await gateway.follower.poll();
+  await gateway.follower.poll();
+  assert.deepEqual(await gateway.names(), [TAKEOVER, OFFLINE]);
+  assert.equal(gateway.follower.problem(), 'protect: it crashes');
+});
+
+it('asks for the restart again if the admin server was killed after saving the settings', async () => {
+  const gateway = createGateway();
+  await gateway.init(true);
+  const { revision, values } = await gateway.current();
+  writeDurable(gateway.layout.sharedSettings, formatSharedFile({ revision, values, needsReload: true }));
+  assert.equal((await gateway.follower.progress()).state, 'restarting');
+  await gateway.follower.poll();
+  await gateway.follower.poll();
+  assert.equal(gateway.state.reloads, 1);
+  assert.equal((await gateway.follower.progress()).state, 'applied');
+});
+
+it('raises an alert after the rollback of release 1.0, and records the settings when repeated', async () => {
+  const gateway = createGateway();
+  await gateway.formCluster({ moved: null, defaults: FAILOVER_DEFAULTS });
+  await gateway.rollBack();
+  const [takeover, offline] = (await gateway.alerts()).map(({ sentence }) => sentence);
+  assert.match(takeover ?? '', /^Takeover .* sealgate config set cluster.takeoverAfterMs 2m --cluster/);
+  assert.match(offline ?? '', /^Offline .* sealgate config set cluster.offlineLimitMs 72h --cluster/);
+  await gateway.init();
+  assert.deepEqual(await gateway.alerts(), []);
+  assert.equal(gateway.hasRoutesInFile(), true);
+});
+
+it("leaves an operator's choice alone, and raises no alert for it", async () => {
+  const inFile = createGateway('cluster: { takeoverAfterMs: never, offlineLimitMs: "off" }\n');
+  assert.deepEqual(await inFile.alerts(), []);
+
+  const gateway = createGateway();
+  await gateway.init(true);
+  const never = { scope: 'cluster', name: TAKEOVER, value: 'never' };
+  await gateway.record([never, { scope: 'cluster', name: OFFLINE, value: '' }]);
+  assert.deepEqual(await gateway.alerts(), []);
+  await gateway.init(true);
+  assert.deepEqual((await gateway.current()).values, [never]);
 });
 
 it('says in a dry run that the file is edited, and that older gateways cannot join', async () => {
