@@ -9,7 +9,7 @@
  */
 
 import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
-import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { rawEd25519 } from '#consensus/signing.ts';
 import { hasMultipleSites, type PartitionPolicy } from '#domain/cluster/cut-off-site.ts';
@@ -40,6 +40,7 @@ import {
   type JoinRequest,
   type JoinResponse,
 } from '#node/cluster/membership/join-protocol.ts';
+import { discardFormation } from '#node/cluster/membership/member/formation.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import { createPeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { prepareHandBack } from '#node/cluster/shadow/hand-back.ts';
@@ -107,6 +108,7 @@ export async function joinCluster(options: JoinOptions): Promise<JoinResult> {
       'Only the cluster that it was removed from can read them: join that one, or use a new data folder.',
     );
   const messages = former ? await prepareHandBack(layout, former.node) : 0;
+  await discardFormation(layout);
   const movedTo = archiveOldData(layout, pending, nowMs());
   installKeys(layout);
   writeCertificates(layout.cluster, decodeCertificates(response.certificates));
@@ -157,6 +159,7 @@ function assertCanJoin(layout: Layout): void {
     throw new ClusterError('refused', 'This machine is in webmail-only mode, and must not hold your keys.');
   const member = readClusterFile(layout);
   if (member && member.removed === '') {
+    rmSync(joiningFolder(layout), { recursive: true, force: true }); // Left by a join that was killed after its last step.
     throw new ClusterError('already-member', `This gateway is ${member.node} of a cluster already.`);
   }
   if (!member)
@@ -275,15 +278,13 @@ function restoreOfflineJournal({ offlineJournal }: Layout, archivedLedger: strin
   if (journal !== null) writeDurable(offlineJournal, journal);
 }
 
-/** Moves the generated keys into place. Any that are missing were installed by an interrupted attempt. */
+/** Copies the generated keys into place. A retry must present the same ones, because the cluster has recorded them. */
 function installKeys(layout: Layout): void {
   const from = joiningFolder(layout);
   mkdirSync(layout.keys, { recursive: true, mode: FOLDER_MODE });
-  const moves = [
+  const copies = [
     [nodeKeyFile(from), nodeKeyFile(layout.keys)],
     ...JOINER_CERTIFICATES.map((name) => [keyFile(from, name), keyFile(layout.cluster, name)]),
   ] as [string, string][];
-  for (const [source, destination] of moves) if (existsSync(source)) renameSync(source, destination);
-  syncFolder(layout.keys);
-  syncFolder(layout.cluster);
+  for (const [source, destination] of copies) writeDurable(destination, readFileSync(source));
 }

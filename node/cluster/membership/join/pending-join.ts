@@ -30,5 +30,5 @@ export function readPendingJoin(layout: Layout): PendingJoin | null {
 /** True if a join was interrupted after the old log was moved. Startup must not create a new log in its place. */
 export function wasJoinInterrupted(layout: Layout): boolean {
   const pending = readPendingJoin(layout);
-  return pending !== null && pending.movedTo !== null && readClusterFile(layout) === null;
+  return pending !== null && pending.movedTo !== null && readClusterFile(layout)?.node !== pending.node;
 }
