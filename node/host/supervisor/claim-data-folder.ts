@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import { reportStartProgress } from '#node/platform/runtime/start-status.ts';
 import { isLocked, type LockHolder, readLockHolder, takeLock } from './process-lock.ts';
 
 const SUPERVISOR_LOCK = 'start';
@@ -59,6 +60,7 @@ export async function claimProcess(
     if (!isLogged)
       log.warn({ pid: readLockHolder(root, name)?.pid }, 'waiting for the previous process to exit');
     isLogged = true;
+    reportStartProgress(() => 'waiting for its previous run to exit');
     await sleep(POLL_MS);
   }
 }

@@ -17,7 +17,7 @@ import { readJsonFile, readTextIfExists } from '#node/platform/files/read-if-exi
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 
 const TOUCH_INTERVAL_MS = 10_000; // A crash is dated this much early at most. An idle gateway writes nothing else.
-const START_MS_MAX = 60_000; // As long as the supervisor waits for a process.
+const START_MS_MAX = 60_000; // After this, only the supervisor knows whether a start is still making progress.
 const ENTRIES_MAX = 100; // `web` reads them every second.
 
 const downtimeSchema = z.object({

@@ -2,6 +2,7 @@
  * One command replaces a lost gateway with a new one, which catches up on the whole log while the others continue and
  * show its progress.
  */
+import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { NewEvent } from '#consensus/event-log.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
@@ -78,6 +79,11 @@ export async function replaceLost(stage: ClusterStage, survivor: Gateway): Promi
       () => `seed ${stage.seed}: at ${[...shown].at(-1)} of ${position}`,
     );
     const tookMs = performance.now() - beganMs;
+    assert.doesNotMatch(
+      joined.output(),
+      /process ended|not ready yet/,
+      'its processes must wait for the log',
+    );
     stage.loadOn(joined);
     await stage.goesOn([survivor, joined], performance.now());
     return { events: Number(position), tookMs: Math.round(tookMs), shown: [...shown] };

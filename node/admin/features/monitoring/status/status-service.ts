@@ -19,6 +19,7 @@ import {
   PROCESS_NAMES,
   type ProcessName,
 } from '#node/host/supervisor/process-table.ts';
+import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { type PipelineState, readPipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
 import { readLastUnverified } from '#node/mail/receive/cloud/unverified-connections.ts';
 import { listExpiries, summarizeExpiring } from '#node/pki/ca/expiries.ts';
@@ -26,6 +27,7 @@ import { createHsmConsoleClient } from '#node/pki/hsm/client.ts';
 import { findInvalidCertificateFiles } from '#node/pki/tls/listener-certificate.ts';
 import { listIgnoredSettings } from '#node/platform/config/ignored-entries.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { isQuarantined } from '#node/storage/queue/queue-state.ts';
@@ -36,6 +38,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 import type { GatewayStatus, ProcessStatus, StatusService } from './status-types.ts';
 import { readWebmailHealth } from './webmail-health.ts';
 
+const SUPERVISOR_TIMEOUT_MS = 2000;
 const LISTENING_PROCESSES: readonly ProcessName[] = ['receive', 'portal', 'publish', 'webmail'];
 
 export function statusService(
@@ -57,6 +60,14 @@ export function statusService(
         .map(({ what, endsAtMs }) => [what, endsAtMs]),
     ),
   );
+  const supervisor = createSupervisorClient(layout);
+
+  async function isExpectedToBeDown(name: ProcessName): Promise<boolean> {
+    if (isStarting(readDowntimes(layout) ?? [], name, Date.now())) return true;
+    const progress = await withTimeout(supervisor.progress(), SUPERVISOR_TIMEOUT_MS);
+    return progress?.starting.some((process) => process.name === name) ?? false;
+  }
+
   return {
     async status(options): Promise<GatewayStatus> {
       const names = PROCESS_NAMES.filter((name) => isProcessEnabled(name, settings, layout));
@@ -64,7 +75,7 @@ export function statusService(
         names.map(async (name): Promise<ProcessStatus> => {
           const detail = await findProcessFault(name, options?.skipPortProbes ?? false);
           if (detail === '') return { name, state: 'ready', sinceMs: null, detail };
-          const state = isStarting(readDowntimes(layout) ?? [], name, Date.now()) ? 'starting' : 'down';
+          const state = (await isExpectedToBeDown(name)) ? 'starting' : 'down';
           return { name, state, sinceMs: null, detail };
         }),
       );

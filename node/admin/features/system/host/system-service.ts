@@ -29,7 +29,7 @@ import {
   type RoutePassword,
 } from './system-types.ts';
 
-const REMOTE_ACTION_TIMEOUT_MS = 90_000; // A process has 20 seconds to stop and a minute to start.
+const REMOTE_ACTION_TIMEOUT_MS = 90_000; // A restart gets longer, for as long as the process is starting.
 const PASSWORD_TIMEOUT_MS = 10_000;
 const POLL_MS = 500;
 const MEMBERS_WAIT_MS = 2000; // Even if `ledger` is down, this host must be visible so that the process can be restarted.
@@ -99,20 +99,19 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
     });
   }
 
-  async function peerStartTime(node: string): Promise<number | null> {
+  async function readRemoteProcess(node: string, process: string) {
     const response = await sendRequest(peerProxy, node, HOST_STATE, {});
-    return response?.state?.processes.find(({ name }) => name === 'peer')?.sinceMs ?? null;
+    return response?.state?.processes.find(({ name }) => name === process);
   }
 
-  /** A restarting `peer` cannot return the response, so a new start time serves as confirmation. */
+  /** A restart may outlast the request, and `peer` cannot answer for its own, so a new start time serves as confirmation. */
   async function runRemotely(
     node: string,
     request: MachineRequest,
     actor: Actor,
   ): Promise<HostResponse | null> {
-    const sinceMs =
-      request.act === 'restart' && request.process === 'peer' ? await peerStartTime(node) : null;
-    const deadlineMs = performance.now() + REMOTE_ACTION_TIMEOUT_MS;
+    const before = request.act === 'restart' ? await readRemoteProcess(node, request.process) : undefined;
+    let deadlineMs = performance.now() + REMOTE_ACTION_TIMEOUT_MS;
     const response = await sendRequest(
       peerProxy,
       node,
@@ -120,12 +119,13 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
       { request, by: actor },
       REMOTE_ACTION_TIMEOUT_MS,
     );
-    if (response !== null || sinceMs === null) return response;
-    while (performance.now() < deadlineMs) {
-      const startedAtMs: number = (await peerStartTime(node)) ?? sinceMs;
-      if (startedAtMs !== sinceMs) return {};
+    if (response !== null || before === undefined) return response;
+    do {
       await sleep(POLL_MS);
-    }
+      const current = await readRemoteProcess(node, before.name);
+      if (current?.state === 'ready' && current.sinceMs !== before.sinceMs) return {};
+      if (current?.state === 'starting') deadlineMs = performance.now() + REMOTE_ACTION_TIMEOUT_MS;
+    } while (performance.now() < deadlineMs);
     return null;
   }
 
