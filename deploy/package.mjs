@@ -1,11 +1,9 @@
 /**
- * npm's `prepare` script. Builds the package's content before `npm pack`, and in the clone when installing from git.
- *
- * In the latter case npm has just installed the dependencies, and a nested `npm ci` would remove them while they are in
- * use.
+ * npm's `prepare` script. Builds the package's content before `npm pack`, after `npm install` or `npm ci` in a checkout,
+ * and in the clone when installing from git. What npm has just installed is kept, unless it is incomplete.
  */
 import { ensureAdminUiBuilt, ensureInstalled, ensureProgramBuilt } from './prepare.mjs';
 
-if (!['install', 'ci'].includes(process.env.npm_command)) ensureInstalled({ withTools: true });
+ensureInstalled({ withTools: false });
 ensureAdminUiBuilt();
 ensureProgramBuilt();

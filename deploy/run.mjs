@@ -1,9 +1,14 @@
 /** Runs a TypeScript program from this repository with Node 24: `node deploy/run.mjs test/run.ts test/unit/domain`. */
 import { spawnSync } from 'node:child_process';
-import { node24, ROOT } from './node24.mjs';
+import { environmentWith, node24, ROOT } from './node24.mjs';
 import { ensureAdminUiBuilt, ensureInstalled } from './prepare.mjs';
 
 ensureInstalled({ withTools: true });
 ensureAdminUiBuilt();
-const result = spawnSync(node24(), process.argv.slice(2), { cwd: ROOT, stdio: 'inherit' });
+const node = node24();
+const result = spawnSync(node, process.argv.slice(2), {
+  cwd: ROOT,
+  env: environmentWith(node),
+  stdio: 'inherit',
+});
 process.exitCode = result.status ?? 1;

@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 /**
- * The launcher for `sealgate <command> …`. Runs on any Node ≥ 18.
+ * The launcher for `sealgate <command> …`. Runs on any Node ≥ 18. Like its static imports, it must parse on Node 12, so
+ * that check-system.cjs can name the version that is needed: no `?.`, `??` or top-level `await`.
  *
  * Starts the gateway under Node 24 with core dumps disabled, since they could contain keys or decrypted messages. An
  * installed package runs the bundle. A checkout runs the sources, after installing its packages and building the admin
@@ -28,12 +29,15 @@ async function prepare() {
   return { main: source, env: { NODE_COMPILE_CACHE: compileCache(), ...process.env } };
 }
 
-const { main, env } = await prepare();
-const child = spawn('/bin/sh', ['-c', 'ulimit -c 0; exec "$0" "$@"', node24(), main, ...args], {
-  stdio: 'inherit',
-  env: { ...env, SEALGATE_LAUNCHER: String(process.pid) },
-});
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal));
-child.on('exit', (code, signal) => {
-  process.exitCode = code ?? (signal ? 1 : 0);
-});
+function launch({ main, env }) {
+  const child = spawn('/bin/sh', ['-c', 'ulimit -c 0; exec "$0" "$@"', node24(), main, ...args], {
+    stdio: 'inherit',
+    env: { ...env, SEALGATE_LAUNCHER: String(process.pid) },
+  });
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal));
+  child.on('exit', (code, signal) => {
+    process.exitCode = signal ? 1 : code;
+  });
+}
+
+void prepare().then(launch);

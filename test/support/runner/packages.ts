@@ -100,9 +100,11 @@ export const UNPACKED = {
   },
 } as const;
 
-/** Programs that Debian 12 lacks or has in too old a version. Without one, its tests are skipped, and say so. */
+/** Programs that Debian 12 lacks or has in another version. Without one, its tests are skipped, and say so. */
 export const FROM_CONDA_FORGE = {
   actionlint: ['actionlint', 'shellcheck'],
+  node12: ['nodejs=12'], // Too old for the launcher, which has to say so.
+  node18: ['nodejs=18'], // The oldest that the launcher supports, with its npm.
   rclone: ['rclone>=1.66'], // For its S3 server.
 } as const;
 
@@ -152,8 +154,9 @@ export function ensurePackages(packages: readonly PackageName[]): void {
     if (packages.some((required) => required === name)) ensureFromCondaForge(name, specs);
 }
 
+/** The name is that of the program, followed by its major version if there are several. */
 function ensureFromCondaForge(name: string, specs: readonly string[]): void {
-  if (existsSync(`.build/${name}/bin/${name}`) || !isFound('micromamba')) return;
+  if (existsSync(`.build/${name}/bin/${name.replace(/\d+$/, '')}`) || !isFound('micromamba')) return;
   console.log(`Installing ${name} from conda-forge for the tests …`);
   const channel = ['--override-channels', '-c', 'conda-forge'];
   const args = ['create', '-y', '-q', '-p', `${process.cwd()}/.build/${name}`, ...channel, ...specs];

@@ -108,6 +108,8 @@ export const SUITES: readonly Suite[] = [
       'kannel-extras',
       'libfaketime',
       'neomutt',
+      'node12',
+      'node18',
       'opencryptoki',
       'opensmtpd',
       'pebble',

@@ -14,7 +14,7 @@ import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import type { MailboxMessage, MailboxRow } from '#node/admin/features/mail/demo/mailbox-service.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
-import { runTryOut } from '#test/support/e2e/demo-gateway.ts';
+import { runTryOut, type TryOut } from '#test/support/e2e/demo-gateway.ts';
 import { opensslPartner } from '#test/support/gateway/openssl.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
@@ -33,7 +33,7 @@ chmodSync(folder, 0o755);
 mkdirSync(path);
 
 /** The tests' own environment would affect the npm that they start. */
-const env = {
+export const env = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_/i.test(name))),
   // Without the checkout's Node 24, so that npm and the launcher run on the machine's own Node.js.
   PATH: process.env.PATH?.split(':')
@@ -48,11 +48,14 @@ export const npm = (cwd: string, ...words: string[]): string =>
 export const install = (what: string): string =>
   npm(folder, 'install', '--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error', what);
 
-/** Starts the gateway, opens the admin UI, submits a message and decrypts it with OpenSSL as the external recipient. */
 export async function protectsMail(): Promise<void> {
   const user = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : {};
   const program = [join(folder, 'node_modules/.bin/sealgate')];
-  const gateway = await runTryOut(program, { ...user, cwd: '/', env: { PATH: path } });
+  await assertProtectsMail(await runTryOut(program, { ...user, cwd: '/', env: { PATH: path } }));
+}
+
+/** Opens the admin UI, submits a message, decrypts it with OpenSSL as the external recipient, and removes the gateway. */
+export async function assertProtectsMail(gateway: TryOut): Promise<void> {
   const partner = opensslPartner(RECIPIENT);
   try {
     const page = await fetch(gateway.webUrl);
