@@ -110,6 +110,22 @@ describe('the demo pair without etcd', () => {
   });
 });
 
+describe('the demo pair with an etcd that does not start', () => {
+  it('gives the reason', async (t) => {
+    const folder = mkdtempSync(join(scratch, 'bin-'));
+    chmodSync(folder, 0o755);
+    const script = '[ "$1" = --version ] && echo "etcd Version: 3.5.34" && exit\necho "the disk is on fire"';
+    writeFileSync(join(folder, 'etcd'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    t.after(() => {
+      for (const name of readdirSync(home).filter((entry) => entry.startsWith('sealgate-pair-')))
+        rmSync(join(home, name), { recursive: true });
+    });
+    const { code, output } = await demoPair([], [`PATH=${folder}:${process.env.PATH}`]).ended;
+    assert.equal(code, 1);
+    assert.match(output, /cluster init .*failed:.*was not created.*etcd has ended: the disk is on fire/s);
+  });
+});
+
 describe('the demo pair', () => {
   let pair: ReturnType<typeof demoPair>;
 

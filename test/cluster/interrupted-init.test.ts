@@ -151,3 +151,28 @@ it('leaves nothing behind if etcd cannot start, and says why', async (t) => {
   assert.equal(await assertWorking(cluster, 'failed.example'), 'standalone');
   await assertRepeatCompletes(cluster);
 });
+
+it('raises an alert for a cluster without failover settings, until its remedy is applied', async (t) => {
+  const cluster = await startGateway(t);
+  const { first: gateway } = cluster;
+  const run = (...words: string[]) => cli(gateway.settingsFile, ...words);
+  await gateway.stop();
+  await gateway.start({ SEALGATE_TEST_READS_FORMAT: '3' }); // Like release 0.2.0, which recorded none.
+  await cluster.init();
+  await gateway.stop();
+  await gateway.start();
+  await cluster.settled(gateway, ({ writable }) => writable);
+  const status = await run('status');
+  assert.match(status.out, /Takeover by the standby is off/);
+  const { code, out } = await run('cluster');
+  assert.deepEqual([status.code, code], [1, 1]);
+  const [, remedy = ''] = /Offline operation is off.*Command: sealgate (.*)/s.exec(out) ?? [];
+  await succeeds(run(...remedy.split('\n')[0]!.split(' ')));
+  await succeeds(run('config', 'set', 'cluster.takeoverAfterMs', 'never', '--cluster', '--reason', 'chosen'));
+  await until(
+    () => existsSync(gateway.layout.majorityContact),
+    WITHIN_MS,
+    () => cluster.output(),
+  );
+  assert.doesNotMatch((await succeeds(run('cluster'))).out, /is off/);
+});

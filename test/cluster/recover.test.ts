@@ -13,6 +13,7 @@ import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { assertReportsCondition } from './assert-condition.ts';
+import { runningCommand } from './running-command.ts';
 
 let cluster: ScratchCluster;
 let first: Gateway;
@@ -40,10 +41,15 @@ async function calledOff(asked: readonly string[]): Promise<void> {
   await cluster.settled(first, ({ writable }) => !writable);
   const none = await cli(first.settingsFile, 'cluster', 'recover', '--cancel', '--reason', 'test');
   assert.match(none.error, /No recovery is in progress on this gateway/);
-  await succeeds(cli(first.settingsFile, ...asked));
-  await cluster.settled(first, ({ reason }) => /retrying after an error: A voter needs etcd/.test(reason));
+  const interrupted = runningCommand(first, ...asked);
+  await interrupted.says(/retrying after an error: A voter needs etcd/);
+  await interrupted.kill();
+  const repeated = runningCommand(first, ...asked);
+  await repeated.says(/retrying after an error: A voter needs etcd/);
   assert.ok(existsSync(join(first.layout.etcd, 'gen1')), 'the old engine is where it was');
   await succeeds(cli(first.settingsFile, 'cluster', 'recover', '--cancel', '--reason', 'test'));
+  assert.equal(await repeated.ended, 1);
+  assert.match(repeated.said(), /No new generation has begun: the recovery was cancelled/);
   await cluster.settled(
     first,
     ({ reason, generation }) => generation === 1 && !reason.includes('new generation'),
@@ -83,6 +89,7 @@ describe('the survivor of a lost majority', () => {
     assert.match(out, /generation 2 begins here/);
     const askedMs = performance.now();
     await succeeds(cli(first.settingsFile, ...asked));
+    assert.equal((await cluster.status(first)).generation, 2);
     await cluster.settled(first, ({ generation, writable }) => generation === 2 && writable);
     const tookMs = performance.now() - askedMs;
     // The dead gateway knows the CA keys, and renewing them needs the gateway that is still down.

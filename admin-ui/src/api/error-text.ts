@@ -8,7 +8,12 @@ import { reasonText } from './reasons.ts';
 export class TextError extends Error {}
 
 /** The general text of these refusals would suggest that nothing has changed. */
-const MAY_BE_SAVED = ['refused.general.outcomeUnknown', 'refused.general.savedNotApplied'];
+const MAY_BE_SAVED = [
+  'refused.general.outcomeUnknown',
+  'refused.general.savedNotApplied',
+  'refused.cluster.created',
+  'refused.cluster.creationUnknown',
+];
 
 export function errorText(error: unknown, t: TFunction): string {
   if (error instanceof TextError) return t(error.message, { detail: error.cause ?? '' });

@@ -147,11 +147,11 @@ export class ScratchCluster {
   joinWith(
     words: readonly string[],
     overrides: object = {},
-    prepare: (data: string) => void = () => {},
+    prepare: (data: string, settingsFile: string) => void | Promise<void> = () => {},
     clusterOverrides: object = {},
   ): Promise<Gateway> {
     const join = async (data: string, settingsFile: string): Promise<void> => {
-      prepare(data);
+      await prepare(data, settingsFile);
       await onceWritable(() => cli(settingsFile, 'cluster', 'join', ...words));
     };
     return this.#run(join, overrides, clusterOverrides);

@@ -93,7 +93,7 @@ function CreateClusterDialog({ onClose }: { onClose(): void }) {
   async function create(reason: string): Promise<void> {
     const shared = await api.cluster.init.mutate({ keepSettings: !form.values.isShared, reason });
     if (shared?.outcome.kind === 'put-back')
-      throw new TextError('cluster.form.fileRestored', { file: shared.file, cause: shared.outcome.problem });
+      throw new TextError('cluster.form.fileRestored', { cause: shared.outcome.problem });
   }
 
   return (

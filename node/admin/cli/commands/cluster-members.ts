@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandFailed, nullIfFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { formatUncopiedWarning } from '#node/admin/features/system/cluster/uncopied-messages.ts';
-import { retryFor } from '#node/platform/ipc/retry.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
 import {
   arg,
   type CommandContext,
@@ -24,6 +24,7 @@ import {
 import { createProgressReporter, flatten, indent, type Lines, plural } from '../core/output.ts';
 import { divergenceLossWarnings } from './cluster-diverged.ts';
 import { historyLossWarnings, historySteps } from './cluster-history.ts';
+import { awaitGateway } from './cluster-wait.ts';
 import { fetchHsmKeys } from './master-key.ts';
 
 type Status = Output<'cluster.status'>;
@@ -33,7 +34,6 @@ type Target = Pick<Member, 'node' | 'name'>;
 
 const DEPARTURE_POLL_MS = 1000;
 const REPLACEMENT_POLL_MS = 2000;
-const RETRY_MS = 30_000; // The ledger reopens its log when the voters change, and when its gateway is removed.
 
 const member = arg('MEMBER');
 const MEMBER_DETAILS = 'MEMBER is a name or a node ID.';
@@ -55,7 +55,7 @@ export const membershipCommands: Commands = {
       const target = getMember(await api.cluster.status.query(), member);
       if (cancel) return cancelDeparture(context, target, reason);
       await api.cluster.drain.mutate({ member: target.node, on: true, reason });
-      await followDeparture(api, target);
+      await followDeparture(context, target);
       print(
         { member: target.node, done: true },
         `${target.name} has no messages and accepts none, until sealgate cluster drain ${target.name} --cancel`,
@@ -82,7 +82,7 @@ export const membershipCommands: Commands = {
     details: `Prints a join token if the new gateway has not joined yet. ${MEMBER_DETAILS}`,
     args: { member },
     options: replaceOptions,
-    async run({ api, print }, { member, withoutDrain, cancel, dryRun, reason }) {
+    async run({ api, layout, print }, { member, withoutDrain, cancel, dryRun, reason }) {
       const status = await api.cluster.status.query();
       const history = await describeHistory(api, findMember(status, member), withoutDrain);
       const warnings = [
@@ -111,7 +111,7 @@ export const membershipCommands: Commands = {
       console.error(
         `${INTERRUPT_NOTE} To see the progress, repeat the command or open the Cluster page; ${cancelHint('replace', member)}`,
       );
-      await followReplacement(api, reason);
+      await followReplacement(api, layout, reason);
     },
   }),
 };
@@ -121,9 +121,9 @@ const INTERRUPT_NOTE = 'The cluster continues even if you interrupt this command
 const cancelHint = (verb: 'drain' | 'replace', name: string): string =>
   `to cancel: sealgate cluster ${verb} ${name} --cancel${verb === 'drain' ? '' : ' --reason TEXT'}`;
 
-/** Only for idempotent calls. */
-const withRetries = <Result>(call: () => Promise<Result>): Promise<Result> =>
-  retryFor(call, RETRY_MS, () => true);
+/** Only for idempotent calls. The ledger reopens its log when the voters change, and when its gateway is removed. */
+const withRetries = <Result>(layout: Layout, call: () => Promise<Result>): Promise<Result> =>
+  awaitGateway(layout, call, 'The request is recorded, and the cluster continues with it: sealgate cluster');
 
 const findMember = ({ members }: Status, nameOrId: string): Member | undefined =>
   members.find(({ node, name }) => node === nameOrId || name === nameOrId);
@@ -178,7 +178,7 @@ async function removeMember(
     withoutDrain,
     reason,
   });
-  if (isLeaving) await followDeparture(api, member);
+  if (isLeaving) await followDeparture(context, member);
   print(
     { member: node, steps, done: true },
     steps,
@@ -271,12 +271,12 @@ export function describeDeparture({
 }
 
 /** Resolves once the gateway is removed or, if it is to stay, drained. */
-async function followDeparture(api: Api, target: Target): Promise<void> {
+async function followDeparture({ api, layout }: CommandContext, target: Target): Promise<void> {
   const { node, name } = target;
   console.error(`${INTERRUPT_NOTE} To see the progress: sealgate cluster; ${cancelHint('drain', name)}`);
   const report = createProgressReporter();
   for (; ; await sleep(DEPARTURE_POLL_MS)) {
-    const status = await withRetries(() => api.cluster.status.query());
+    const status = await withRetries(layout, () => api.cluster.status.query());
     const { members, departure } = status;
     if (!members.some((member) => member.node === node)) return;
     if (departure?.node !== node)
@@ -355,16 +355,18 @@ function describeStage(progress: Replacement['now']): string {
 }
 
 /** Creates a join token when one is needed, and reports each new stage. */
-async function followReplacement(api: Api, reason: string): Promise<void> {
+async function followReplacement(api: Api, layout: Layout, reason: string): Promise<void> {
   const report = createProgressReporter();
   let previous: Replacement | null = null;
   for (; ; await sleep(REPLACEMENT_POLL_MS)) {
-    const status = await withRetries(() => api.cluster.status.query());
+    const status = await withRetries(layout, () => api.cluster.status.query());
     const { replacement } = status;
     if (!replacement) return reportReplacementEnd(status, previous);
     const { now: progress } = replacement;
     if (progress.stage === 'token' && previous?.now.stage !== 'token') {
-      const token = await withRetries(() => api.cluster.token.mutate({ role: progress.joins, reason }));
+      const token = await withRetries(layout, () =>
+        api.cluster.token.mutate({ role: progress.joins, reason }),
+      );
       console.error(`on the new machine: ${joinCommandLine(progress.joins, token)}`);
     }
     previous = replacement;

@@ -3,15 +3,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
-import { retryFor } from '#node/platform/ipc/retry.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
 import { command, dryRun, option, optionalReason } from '../core/command.ts';
 import { createProgressReporter } from '../core/output.ts';
+import { awaitGateway } from './cluster-wait.ts';
 
 type Switchover = NonNullable<Output<'cluster.status'>['switchover']>;
 
 const POLL_MS = 500;
-const RETRY_TIMEOUT_MS = 30_000; // The ledger reopens its log at each role change.
-const BLOCKED_TIMEOUT_MS = 60_000; // A switchover itself blocks changes for seconds at most.
+const OUTLOOK = 'The switchover continues once both gateways are running and can reach each other.';
 
 export const switchoverCommand = command({
   summary: 'Make the standby of a pair the voter, and the voter the standby',
@@ -21,7 +21,7 @@ export const switchoverCommand = command({
     dryRun,
     reason: optionalReason,
   },
-  async run({ api, print }, { to, dryRun, reason }) {
+  async run({ api, layout, print }, { to, dryRun, reason }) {
     const { node, name, from, state } = await api.cluster.switchoverPlan.query({ member: to });
     if (state === 'done')
       return print({ voter: node, steps: [], done: true }, `${name} is already the voter`);
@@ -35,7 +35,7 @@ export const switchoverCommand = command({
     console.error(
       'The cluster continues even if you interrupt this command. To see the progress: sealgate cluster',
     );
-    await followSwitchover(api, node);
+    await followSwitchover(api, layout, node);
     print({ voter: node, steps, done: true }, `${name} is the voter, and ${from} is its standby`);
   },
 });
@@ -46,26 +46,23 @@ export function describeSwitchover({ name, stage, givenUp: failure }: Switchover
   return `switchover: ${name} votes, and the previous voter is leaving etcd`;
 }
 
-async function followSwitchover(api: Api, node: string): Promise<void> {
+/** The ledger reopens its log at each role change. */
+async function loadWritableStatus(api: Api): Promise<Output<'cluster.status'>> {
+  const status = await api.cluster.status.query();
+  if (status.writable || status.switchover?.stage === 'undone') return status;
+  throw new CommandFailed(`No changes can be made: ${status.reason}.`);
+}
+
+async function followSwitchover(api: Api, layout: Layout, node: string): Promise<void> {
   const report = createProgressReporter();
-  for (let lastWritableAtMs = performance.now(); ; await sleep(POLL_MS)) {
-    const { switchover, members, writable, reason } = await retryFor(
-      () => api.cluster.status.query(),
-      RETRY_TIMEOUT_MS,
-      () => true,
-    );
+  for (; ; await sleep(POLL_MS)) {
+    const { switchover, members } = await awaitGateway(layout, () => loadWritableStatus(api), OUTLOOK);
     if (switchover?.stage === 'undone')
       throw new CommandFailed(
         `The switchover was undone, and the roles are unchanged: ${switchover.givenUp}`,
       );
     if (switchover) report(describeSwitchover(switchover));
-    else if (!members.some((member) => member.node === node && member.role === 'voter'))
-      throw new CommandFailed('The members have changed in the meantime: sealgate cluster');
-    else if (writable) return;
-    if (writable) lastWritableAtMs = performance.now();
-    else if (performance.now() - lastWritableAtMs > BLOCKED_TIMEOUT_MS)
-      throw new CommandFailed(
-        `No changes can be made: ${reason}. The switchover continues once both gateways are running and can reach each other.`,
-      );
+    else if (members.some((member) => member.node === node && member.role === 'voter')) return;
+    else throw new CommandFailed('The members have changed in the meantime: sealgate cluster');
   }
 }

@@ -4,12 +4,12 @@
  */
 
 import { existsSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isVoting } from '#domain/cluster/gateway-role.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
-import type { Output } from '#node/admin/client/api.ts';
+import type { Api, Output } from '#node/admin/client/api.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import { startCommand } from '#node/platform/runtime/unit.ts';
 import { formatAlertLines } from '../core/alert-lines.ts';
@@ -42,13 +42,12 @@ import {
 import { chooseCutOffAfterJoin, saveCutOffChoice, TOKEN_HINT, whenCutOffOption } from './cluster-sites.ts';
 import { describeSwitchover, switchoverCommand } from './cluster-switchover.ts';
 import { upgradeCommand } from './cluster-upgrade.ts';
+import { awaitGateway, showWait } from './cluster-wait.ts';
 import { showWitnessStatus } from './witness-status.ts';
 
 type Status = Output<'cluster.status'>;
 type Member = Status['members'][number];
 
-const INIT_TIMEOUT_MS = 30_000;
-const INIT_POLL_MS = 100;
 const ETCD_STOP_TIMEOUT_MS = 10_000; // After that, etcd is killed.
 
 export const commands: Commands = {
@@ -88,12 +87,7 @@ export const commands: Commands = {
       reason: optionalReason,
     },
     async run({ api, layout, print }, { whenCutOff, ...input }) {
-      // In a script that has just run `cluster init`, the ledger may not have reopened in cluster mode yet.
-      if (existsSync(layout.clusterFile)) {
-        const deadlineMs = performance.now() + INIT_TIMEOUT_MS;
-        while ((await api.cluster.status.query()).mode === 'single' && performance.now() < deadlineMs)
-          await sleep(INIT_POLL_MS);
-      }
+      if (existsSync(layout.clusterFile)) await awaitMembership(api, layout);
       const result = await api.cluster.token.mutate(input);
       const { members, isCutOffChoiceOpen } = await api.cluster.status.query();
       const choiceLines = whenCutOff && (await saveCutOffChoice(api, whenCutOff, input.reason));
@@ -119,7 +113,7 @@ export const commands: Commands = {
         );
       const { joinCluster } = await import('#node/cluster/membership/join/join-cluster.ts');
       const result = await failOn([ClusterError], () =>
-        joinCluster({ settings, layout, address: input.address, token, nowMs: Date.now }),
+        joinCluster({ settings, layout, address: input.address, token, nowMs: Date.now, onWait: showWait }),
       );
       const { whenCutOff, hasFailed, lines } = await chooseCutOffAfterJoin(result, input.whenCutOff);
       const { node, role, clusterId, members, movedTo, messages } = result;
@@ -157,7 +151,7 @@ export const commands: Commands = {
       cancel: flag('Cancel the recovery'),
       ...dryRunOptions,
     },
-    async run({ api, print }, { confirmDead, cancel, dryRun, reason }) {
+    async run({ api, layout, print }, { confirmDead, cancel, dryRun, reason }) {
       if (cancel) {
         await api.cluster.recover.mutate({
           confirmDead: [],
@@ -176,7 +170,11 @@ export const commands: Commands = {
         ...missedChangesWarning(status, members, upToDateAtMs),
       ];
       if (dryRun) return print({ dead, steps, upToDateAtMs }, steps);
-      await api.cluster.recover.mutate({ confirmDead: dead, reason: requireOption(reason, 'reason') });
+      const request = { confirmDead: dead, reason: requireOption(reason, 'reason') };
+      const running = readClusterFile(layout)?.recovering;
+      const isRepeated = running?.dead.toSorted().join() === dead.toSorted().join();
+      if (!isRepeated) await api.cluster.recover.mutate(request);
+      await followRecovery(api, layout, running?.generation ?? status.generation + 1);
       print({ dead, steps, upToDateAtMs, done: true }, steps, 'see: sealgate cluster');
     },
   }),
@@ -198,6 +196,31 @@ export const commands: Commands = {
     },
   }),
 };
+
+/** After an interrupted `cluster init`, the ledger may not have reopened as a member yet. */
+function awaitMembership(api: Api, layout: Layout): Promise<void> {
+  const requireMember = async (): Promise<void> => {
+    if ((await api.cluster.status.query()).mode === 'single')
+      throw new CommandFailed('the event log is being reopened for the cluster');
+  };
+  return awaitGateway(layout, requireMember, 'No token was created.');
+}
+
+/** Resolves once the new generation is recorded in the event log. */
+async function followRecovery(api: Api, layout: Layout, generation: number): Promise<void> {
+  const outlook =
+    'The gateway continues the recovery even if this command ends. To follow it, repeat the command; to cancel: sealgate cluster recover --cancel --reason TEXT';
+  console.error(outlook);
+  const requireEnd = async (): Promise<void> => {
+    if (!readClusterFile(layout)?.recovering) return;
+    const { reason } = await api.cluster.status.query();
+    throw new CommandFailed(reason || 'the new generation is being recorded');
+  };
+  await awaitGateway(layout, requireEnd, outlook);
+  const file = readClusterFile(layout);
+  if (file === null || file.generation < generation)
+    throw new CommandFailed(`No new generation has begun: ${file?.removed || 'the recovery was cancelled'}.`);
+}
 
 const REFUSAL_LABELS = {
   'disk-full': 'disk full',

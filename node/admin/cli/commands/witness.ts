@@ -6,14 +6,15 @@ import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { certificatesExpireAtMs } from '#node/cluster/membership/authorities/node-certificates.ts';
 import { isWitness, readClusterFile } from '#node/cluster/membership/cluster-file.ts';
-import { findEtcdPid } from '#node/cluster/membership/etcd/etcd-process.ts';
+import { findEtcdPid, lastEtcdLogLine } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { etcdFolder, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { joinWitness, WITNESS_CERTIFICATES } from '#node/cluster/membership/join/join-witness.ts';
 import { type Commands, command, flag } from '../core/command.ts';
 import { failOn } from '../core/errors.ts';
 import { assertRootOwnedProgram } from '../core/guard-root.ts';
 import { joinParameters, readJoinToken } from '../core/join-token.ts';
-import { formatTime } from '../core/output.ts';
+import { createProgressReporter, formatTime } from '../core/output.ts';
+import { showWait } from './cluster-wait.ts';
 
 const POLL_MS = 2000;
 const EXPIRY_WARNING_MS = 60 * DAY_MS;
@@ -26,7 +27,7 @@ export const commands: Commands = {
       const token = await readJoinToken(input);
       assertRootOwnedProgram(settings, settings.cluster.etcd.binary);
       const result = await failOn([ClusterError], () =>
-        joinWitness({ settings, layout, address: input.address, token, nowMs: Date.now }),
+        joinWitness({ settings, layout, address: input.address, token, nowMs: Date.now, onWait: showWait }),
       );
       print(
         result,
@@ -53,8 +54,10 @@ export const commands: Commands = {
         console.error(
           `the certificates of this witness expire ${formatTime(expiresAtMs)}; renew them: sealgate cluster token --role witness, then sealgate witness join here`,
         );
-      for (; ; await sleep(POLL_MS)) {
-        if (findEtcdPid(etcdFolder(layout, file.generation)) === null) {
+      const folder = etcdFolder(layout, file.generation);
+      const report = createProgressReporter();
+      for (;;) {
+        if (findEtcdPid(folder) === null) {
           const start = {
             state: 'existing',
             members: [{ name: self.node, peerUrl: self.etcdPeer }],
@@ -62,9 +65,15 @@ export const commands: Commands = {
           const { pid } = await failOn([ClusterError], () =>
             startLocalEtcd({ settings, layout }, file, start),
           );
-          print({ pid }, `etcd runs, process ${pid}`);
+          // It exits at once if a port is in use or its data is unusable.
+          await sleep(POLL_MS);
+          const problem = findEtcdPid(folder) === null && `etcd has ended: ${lastEtcdLogLine(folder)}`;
+          if (problem && once) throw new CommandFailed(problem);
+          if (problem) report(problem);
+          else print({ pid }, `etcd runs, process ${pid}`);
         }
         if (once) return;
+        await sleep(POLL_MS);
       }
     },
   }),

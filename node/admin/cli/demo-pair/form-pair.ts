@@ -7,8 +7,8 @@
 import { CommandFailed, createAdminClient } from '#node/admin/client/admin-client.ts';
 import { createApi } from '#node/admin/client/api.ts';
 import { generateReadablePassword } from '#node/admin/features/access/operators/password.ts';
+import { whileGatewayWorks } from '#node/admin/server/api/while-gateway-works.ts';
 import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
-import { retryFor } from '#node/platform/ipc/retry.ts';
 import { Gateway } from './gateway.ts';
 import type { Machine } from './machine.ts';
 import { findFreePort, LOOPBACK } from './ports.ts';
@@ -17,7 +17,6 @@ export const OPERATOR = 'admin';
 const ADMIN_PORTS = [8181, 8182] as const;
 const REASON = 'demo pair';
 const DELIVERY_RETRY_MS = 2000;
-const JOIN_RETRY_MS = 60_000;
 
 export interface PairPlan {
   readonly machines: { readonly first: Machine; readonly second: Machine; readonly witness: Machine };
@@ -112,19 +111,17 @@ async function prepareMailFlow({ api }: Gateway, recipientCertificate: Uint8Arra
   await api.certificates.import.mutate({ fileName: 'recipient.cer', base64, password: '', reason: REASON });
 }
 
-/** The cluster briefly refuses changes while its voters change. A join can be repeated with the same token. */
+/** The cluster briefly refuses changes while its voters change. The join itself waits for that. */
 async function joinMachine(
-  member: Gateway,
+  { api, machine }: Gateway,
   newMachine: Machine,
   role: 'auto' | 'witness',
   signal: AbortSignal,
 ): Promise<void> {
-  const withRetries = <Result>(attempt: () => Promise<Result>): Promise<Result> =>
-    retryFor(attempt, JOIN_RETRY_MS, (error) => error instanceof CommandFailed && !signal.aborted);
-  const { address, token } = await withRetries(() =>
-    member.api.cluster.token.mutate({ role, reason: REASON }),
+  const { address, token } = await whileGatewayWorks(
+    machine.layout,
+    () => api.cluster.token.mutate({ role, reason: REASON }),
+    { isTransient: (error) => error instanceof CommandFailed && !signal.aborted },
   );
-  await withRetries(() =>
-    newMachine.run([role === 'witness' ? 'witness' : 'cluster', 'join', address], token),
-  );
+  await newMachine.run([role === 'witness' ? 'witness' : 'cluster', 'join', address], token);
 }

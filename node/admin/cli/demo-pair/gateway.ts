@@ -1,18 +1,24 @@
 /** One gateway of the demo pair: starts, stops and crashes it, and notices if somebody else ends its process. */
 import type { ChildProcess } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { CommandFailed, createAdminClient, nullIfFailed } from '#node/admin/client/admin-client.ts';
+import { CommandFailed, createAdminClient } from '#node/admin/client/admin-client.ts';
 import { type Api, createApi, type Output } from '#node/admin/client/api.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
+import { describeHang, readActivity } from '#node/platform/runtime/progress.ts';
+import { retryWhileWorking } from '#node/platform/runtime/retry-while-working.ts';
 import type { Machine } from './machine.ts';
 import { LOOPBACK } from './ports.ts';
 
-const WAIT_TIMEOUT_MS = 300_000; // Allows for a small and busy machine.
 const POLL_MS = 500;
 
 export type GatewayState = 'starting' | 'running' | 'stopping' | 'down';
 type ClusterStatus = Output<'cluster.status'>;
+
+/** Ends a wait, unlike the failure of a single query. */
+class GoalMissed extends CommandFailed {}
+
+const describeStatus = ({ condition, reason, progress }: ClusterStatus): string =>
+  [`Its cluster status is "${condition}"`, reason, ...progress].filter(Boolean).join('; ');
 
 /** Emits `down` once all its processes have gone. */
 export class Gateway extends EventEmitter<{ down: [cause: 'crashed' | 'stopped'] }> {
@@ -76,13 +82,25 @@ export class Gateway extends EventEmitter<{ down: [cause: 'crashed' | 'stopped']
     isReached: (status: ClusterStatus) => boolean | Promise<boolean>,
   ): Promise<void> {
     const supervisor = this.#supervisor;
-    const deadlineMs = performance.now() + WAIT_TIMEOUT_MS;
-    while (supervisor !== null && this.#supervisor === supervisor && performance.now() < deadlineMs) {
-      const status = await this.api.cluster.status.query().catch(nullIfFailed);
-      if (status !== null && (await isReached(status))) return;
-      await sleep(POLL_MS);
-    }
-    throw new CommandFailed(`${this.name} did not ${goal}. See ${this.machine.logFile}`);
+    const hasExited = (): boolean => supervisor === null || this.#supervisor !== supervisor;
+    const requireGoal = async (): Promise<void> => {
+      if (hasExited()) throw this.#failure(goal, 'It has exited.');
+      const status = await this.api.cluster.status.query();
+      if (!(await isReached(status))) throw new CommandFailed(describeStatus(status));
+    };
+    await retryWhileWorking(requireGoal, {
+      getActivity: () => readActivity(supervisor?.pid),
+      isTransient: (error) => error instanceof CommandFailed && !(error instanceof GoalMissed),
+      retryMs: POLL_MS,
+      toHangError: (hang, last) => this.#failure(goal, `It ${describeHang(hang)}. ${last?.message ?? ''}`),
+    });
+  }
+
+  #failure(goal: string, cause: string): GoalMissed {
+    const { logFile } = this.machine;
+    return new GoalMissed(
+      `${this.name} did not ${goal}. ${cause}\n${logFile} ends with:\n${this.machine.readLogTail()}`,
+    );
   }
 
   /** etcd outlives its gateway by design, but here the whole machine goes down. */

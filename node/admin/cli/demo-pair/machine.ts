@@ -6,16 +6,21 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { stringify } from 'yaml';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { findEtcdPid, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
 import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 
 const MAIN = fileURLToPath(new URL('../../../main.ts', import.meta.url));
 const ETCD_STOP_TIMEOUT_MS = 5000;
 const POLL_MS = 50;
+/** What the supervisor and the cluster commands print while they are slow. */
+const PROGRESS_LINE = /^(Starting|waiting:) /;
+const LOG_TAIL_LINES = 10;
 
 /**
  * Waits for the end of its input, then kills the process groups and the etcd members of the machine in `$0`. Field 22 is
@@ -35,10 +40,12 @@ export class Machine {
   readonly #settingsFile: string;
   readonly #children = new Set<ChildProcess>();
   readonly #watchdog: ChildProcess;
+  readonly #onProgress: (text: string) => void;
   #isClosed = false;
 
-  constructor(parent: string, name: string) {
+  constructor(parent: string, name: string, onProgress: (text: string) => void) {
     this.name = name;
+    this.#onProgress = onProgress;
     this.#folder = join(parent, name);
     this.#settingsFile = join(this.#folder, 'sealgate.yaml');
     this.layout = dataLayout(join(this.#folder, 'data'));
@@ -63,8 +70,12 @@ export class Machine {
       detached: true,
       env: { ...process.env, NOTIFY_SOCKET: undefined },
     });
-    for (const output of [child.stdout, child.stderr])
+    for (const output of [child.stdout, child.stderr]) {
       output.on('data', (chunk: Buffer) => appendFileSync(this.logFile, chunk));
+      createInterface(output).on('line', (line) => {
+        if (PROGRESS_LINE.test(line)) this.#onProgress(`${this.name}: ${line}`);
+      });
+    }
     const groupFile = join(this.#folder, `${child.pid}.group`);
     writeFileSync(groupFile, `${child.pid}\n`);
     this.#children.add(child);
@@ -79,14 +90,22 @@ export class Machine {
   /** Runs a command to its end. `input` keeps a token out of the process list. */
   async run(args: readonly string[], input = ''): Promise<void> {
     const child = this.spawn(args);
-    let errors = '';
-    child.stderr?.on('data', (chunk: Buffer) => {
-      errors += chunk.toString('utf8');
-    });
+    let output = '';
+    for (const stream of [child.stdout, child.stderr])
+      stream?.on('data', (chunk: Buffer) => {
+        output += chunk.toString('utf8');
+      });
     child.stdin?.on('error', () => {}); // If the child exits without reading, its exit code reports that.
     child.stdin?.end(input);
-    const [code] = await once(child, 'close');
-    if (code !== 0) throw new CommandFailed(`${this.name}: sealgate ${args.join(' ')}: ${errors.trim()}`);
+    const [code, signal] = await once(child, 'close');
+    if (code === 0) return;
+    const outcome = signal ? `was ended by ${signal}` : 'failed';
+    throw new CommandFailed(`${this.name}: sealgate ${args.join(' ')} ${outcome}:\n${output.trim()}`);
+  }
+
+  /** The end of the log, for an error message. */
+  readLogTail(): string {
+    return (readTextIfExists(this.logFile) ?? '').trimEnd().split('\n').slice(-LOG_TAIL_LINES).join('\n');
   }
 
   async stopEtcd(): Promise<void> {

@@ -83,7 +83,8 @@ async function setUp(
   const cancelled = once(signal, 'abort').then(() => null);
   const receiver = shutdown.add(await startReceiver(tally));
   const recipient = await loadDemoPartner(dataLayout(join(folder, 'recipient')), Date.now());
-  const addMachine = (name: string): Machine => shutdown.add(new Machine(folder, name));
+  const addMachine = (name: string): Machine =>
+    shutdown.add(new Machine(folder, name, (text) => screen.event(text)));
   const pairPromise = formPair({
     machines: {
       first: addMachine('gateway-1'),

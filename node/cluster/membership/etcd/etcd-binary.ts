@@ -9,9 +9,9 @@ import {
 } from '#consensus/etcd/version-rules.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { findProgram } from '#node/platform/runtime/find-program.ts';
+import { describeHang, readActivity, watchProgress } from '#node/platform/runtime/progress.ts';
 import { readDataVersion } from './data-version.ts';
 
-const VERSION_TIMEOUT_MS = 10_000;
 const execFileAsync = promisify(execFile);
 
 export interface EtcdBinary {
@@ -22,21 +22,33 @@ export interface EtcdBinary {
   readonly warning: string;
 }
 
+function runVersion(path: string): Promise<string> {
+  const running = execFileAsync(path, ['--version']);
+  return new Promise((resolve, reject) => {
+    const stop = watchProgress({
+      getActivity: () => readActivity(running.child.pid),
+      onHang(hang) {
+        reject(new Error(`it ${describeHang(hang)}`));
+        running.child.kill('SIGKILL');
+      },
+    });
+    running.then(({ stdout }) => resolve(stdout), reject).finally(stop);
+  });
+}
+
 /**
  * `memberFolder` is the directory of the member on whose data it is to run. Rejects with ClusterError `no-engine` or
  * `engine-version`.
  */
 export async function checkEtcdBinary(binary: string, memberFolder?: string): Promise<EtcdBinary> {
   const path = findProgram(binary) ?? binary;
-  const { stdout } = await execFileAsync(path, ['--version'], { timeout: VERSION_TIMEOUT_MS }).catch(
-    (error: Error) => {
-      throw new ClusterError(
-        'no-engine',
-        `A voter needs etcd: ${binary} cannot be run (${error.message.split('\n')[0]}). Install it ` +
-          '(Debian: systemctl mask etcd.service; apt-get install etcd-server) or set cluster.etcd.binary.',
-      );
-    },
-  );
+  const stdout = await runVersion(path).catch((error: Error) => {
+    throw new ClusterError(
+      'no-engine',
+      `A voter needs etcd: ${binary} cannot be run (${error.message.split('\n')[0]}). Install it ` +
+        '(Debian: systemctl mask etcd.service; apt-get install etcd-server) or set cluster.etcd.binary.',
+    );
+  });
   const version = parseEtcdVersion(stdout);
   if (!version) throw new ClusterError('engine-version', `${binary} does not report an etcd version.`);
   const versionCheck = checkVersion(version);

@@ -7,9 +7,9 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { buildCommandLine, type MemberAddress, startEnvironment } from '#consensus/etcd/command-line.ts';
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
+import { QuorumError } from '#consensus/key-value-quorum.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { caCertificateFile, etcdFiles } from '#node/cluster/membership/authorities/node-certificates.ts';
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
@@ -19,11 +19,12 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
+import { describeHang, readActivity } from '#node/platform/runtime/progress.ts';
+import { retryWhileWorking } from '#node/platform/runtime/retry-while-working.ts';
 import { recordEtcdVersion } from './data-version.ts';
 import { checkEtcdBinary } from './etcd-binary.ts';
 import { type EtcdProcess, ensureEtcd, findEtcdPid, lastEtcdLogLine } from './etcd-process.ts';
 
-const READY_TIMEOUT_MS = 30_000; // etcd replays its log, which takes seconds after a crash under load.
 const POLL_MS = 100;
 
 export interface EtcdLocation {
@@ -106,27 +107,39 @@ export async function startLocalEtcd(
   return started;
 }
 
-/** Resolves when the member at `host:port` responds and knows a leader. Rejects with `engine-failed`. */
-export async function waitForEtcd(
+/**
+ * Repeats idempotent calls to the member in `folder` while they get no response and it makes progress. Rejects with
+ * `engine-failed` if it exits or hangs.
+ */
+export function whileEtcdWorks<T>(folder: string, calls: () => Promise<T>): Promise<T> {
+  const attempt = (): Promise<T> =>
+    calls().catch((error: Error) => {
+      if (findEtcdPid(folder) !== null) throw error;
+      throw new ClusterError('engine-failed', `etcd has ended: ${lastEtcdLogLine(folder)}`);
+    });
+  return retryWhileWorking(attempt, {
+    getActivity: () => readActivity(findEtcdPid(folder)),
+    isTransient: (error) => error instanceof QuorumError && ['unavailable', 'unclear'].includes(error.code),
+    retryMs: POLL_MS,
+    toHangError: (hang, last) =>
+      new ClusterError(
+        'engine-failed',
+        `etcd ${describeHang(hang)}: ${last?.message ?? 'it does not respond'}. Its last log line: ${lastEtcdLogLine(folder)}`,
+      ),
+  });
+}
+
+/** Resolves when the member at `host:port` responds and knows a leader. Rejects like `whileEtcdWorks`. */
+export function waitForEtcd(
   administration: Pick<EtcdAdministration, 'status'>,
   address: string,
   folder: string,
-  waitMs = READY_TIMEOUT_MS,
 ): Promise<void> {
-  const deadlineMs = performance.now() + waitMs;
-  const logFile = join(folder, 'etcd.log');
-  for (;;) {
-    try {
-      if ((await administration.status(address)).leader !== 0n) return;
-    } catch {
-      // Not ready yet.
-    }
-    if (findEtcdPid(folder) === null)
-      throw new ClusterError('engine-failed', `etcd has ended: ${lastEtcdLogLine(folder)}`);
-    if (performance.now() > deadlineMs)
-      throw new ClusterError('engine-failed', `etcd does not answer on ${address}; see ${logFile}`);
-    await sleep(POLL_MS);
-  }
+  return whileEtcdWorks(folder, async () => {
+    const status = await administration.status(address).catch(() => null);
+    if (status === null) throw new QuorumError('unavailable', `it does not respond on ${address}`);
+    if (status.leader === 0n) throw new QuorumError('unavailable', 'it has no leader');
+  });
 }
 
 /** `https://host:port` → `host:port`. */

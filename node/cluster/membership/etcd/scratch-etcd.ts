@@ -27,7 +27,7 @@ import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { createEtcdAdministration, createQuorumClient } from './etcd-access.ts';
 import { checkEtcdBinary, type EtcdBinary } from './etcd-binary.ts';
-import { ensureEtcd, lastEtcdLogLine, stopEtcd } from './etcd-process.ts';
+import { ensureEtcd, stopEtcd } from './etcd-process.ts';
 import { type EtcdLocation, waitForEtcd } from './local-etcd.ts';
 
 const HOST = '127.0.0.1';
@@ -110,9 +110,7 @@ async function withScratchQuorum<T>(
   const administration = createEtcdAdministration(scratchLayout, [endpoint]);
   const quorum = createQuorumClient(scratchLayout, file, [endpoint], 'etcd-root');
   try {
-    await waitForEtcd(administration, endpoint, folder).catch((error: Error) => {
-      throw new Error(`${error.message}: ${lastEtcdLogLine(folder)}`);
-    });
+    await waitForEtcd(administration, endpoint, folder);
     return await use(quorum);
   } finally {
     administration.close();

@@ -51,6 +51,7 @@ import {
   startLocalEtcd,
   urlToEndpoint,
   waitForEtcd,
+  whileEtcdWorks,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
 import type { ScratchPorts } from '#node/cluster/membership/etcd/scratch-etcd.ts';
 import { toMemberHosts } from '#node/cluster/membership/own-addresses.ts';
@@ -214,13 +215,16 @@ async function startFirstMember(
   const administration = createEtcdAdministration(layout, [endpoint]);
   const root = createQuorumClient(layout, file, [endpoint], 'etcd-root');
   try {
-    await waitForEtcd(administration, endpoint, etcdFolder(layout, generation));
-    await enableAuthentication(administration, node);
-    for (const survivor of survivors) {
-      await grantGatewayAccess(administration, etcdPrefix(clusterId), survivor.node);
-    }
-    await initialiseLog(root, { clusterId, generation }, head);
-    await restoreSpoolClaims(layout, root);
+    const folder = etcdFolder(layout, generation);
+    await waitForEtcd(administration, endpoint, folder);
+    await whileEtcdWorks(folder, async () => {
+      await enableAuthentication(administration, node);
+      for (const survivor of survivors) {
+        await grantGatewayAccess(administration, etcdPrefix(clusterId), survivor.node);
+      }
+      await initialiseLog(root, { clusterId, generation }, head);
+      await restoreSpoolClaims(layout, root);
+    });
   } finally {
     administration.close();
     root.close();

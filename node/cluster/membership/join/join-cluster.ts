@@ -85,6 +85,8 @@ export interface JoinOptions {
   readonly address: string;
   readonly token: string;
   readonly nowMs: () => number;
+  /** Called with each reason for waiting. */
+  readonly onWait?: (reason: string) => void;
 }
 
 /** Rejects with ClusterError. */
@@ -98,7 +100,7 @@ export async function joinCluster(options: JoinOptions): Promise<JoinResult> {
   if (external) await checkBeforeJoin(external); // Before the token is consumed.
   const pending = beginOrResume(layout, settings, token);
   const request = buildJoinRequest(options, token, pending);
-  const response = await requestJoin(address, token, request);
+  const response = await requestJoin(address, token, request, options.onWait);
   if (external && !(await etcdContainsCluster(external, response))) throw wrongEtcdError(external);
   const { clusterId, generation, engine, founder, admittedAt, members, role } = response;
   const { node, signingKey, former } = pending;

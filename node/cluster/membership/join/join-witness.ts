@@ -10,7 +10,7 @@
 import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { QuorumError } from '#consensus/key-value-quorum.ts';
 import { rawEd25519 } from '#consensus/signing.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import {
@@ -27,7 +27,13 @@ import {
 import { archiveEtcdData } from '#node/cluster/membership/etcd/archive-data.ts';
 import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-binary.ts';
 import { findEtcdPid, stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
-import { etcdFolder, isEtcdTrustCurrent, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
+import {
+  etcdFolder,
+  isEtcdTrustCurrent,
+  startLocalEtcd,
+  whileEtcdWorks,
+} from '#node/cluster/membership/etcd/local-etcd.ts';
+import { getWitnessState } from '#node/cluster/membership/etcd/witness-state.ts';
 import {
   decodeCertificates,
   encodeCertificates,
@@ -43,11 +49,9 @@ import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import { newNodeId } from '#node/storage/ledger/log/identity.ts';
 import type { JoinOptions } from './join-cluster.ts';
 import { type JoinToken, parseJoinToken } from './join-token.ts';
-import { requestJoin } from './request-join.ts';
+import { requestJoin, whileMemberIsBusy } from './request-join.ts';
 
 export const WITNESS_CERTIFICATES = ['etcd-server', 'etcd-peer'] as const;
-const RETRY_MS = 2000;
-const MEMBERSHIP_WAIT_MS = 120_000; // The gateways first become voters, one at a time.
 const STOP_TIMEOUT_MS = 10_000;
 
 export interface JoinedWitness {
@@ -56,7 +60,7 @@ export interface JoinedWitness {
   readonly pid: number;
 }
 
-/** Resolves when the etcd member is running. It gets its vote once it has caught up. Rejects with ClusterError. */
+/** Resolves when the etcd member has reached the others. It gets its vote once it has caught up. Rejects with ClusterError. */
 export async function joinWitness(options: JoinOptions): Promise<JoinedWitness> {
   const { settings, layout } = options;
   const token = parseJoinToken(options.token);
@@ -66,13 +70,24 @@ export async function joinWitness(options: JoinOptions): Promise<JoinedWitness> 
   }
   await checkEtcdBinary(settings.cluster.etcd.binary);
   const node = loadOrCreateNodeId(layout, settings.node);
-  const send = (): Promise<JoinResponse> => requestAsWitness(options, token, node);
-  const response = await waitUntilListed(await send(), send, ownAddresses(settings).etcdPeer);
+  const response = await whileMemberIsBusy(() => requestListing(options, token, node), options.onWait);
   writeCertificates(layout.cluster, decodeCertificates(response.certificates));
   writeCas(layout.cluster, response.authorities, response.alsoTrusted);
   const file = toClusterFile(response, node);
   const { pid } = await startWitness(options, response, file);
   writeClusterFile(layout, file);
+  await whileEtcdWorks(etcdFolder(layout, file.generation), async () => {
+    if ((await getWitnessState(layout, file)) !== 'votes')
+      throw new QuorumError(
+        'unavailable',
+        'it does not reach the voters; check the etcd ports in both directions',
+      );
+  }).catch((error: Error) => {
+    throw new ClusterError(
+      'engine-failed',
+      `The cluster has admitted this witness, but it does not vote: ${error.message}\nCorrect the problem, then repeat the command with the same token.`,
+    );
+  });
   return { node, clusterId: response.clusterId, pid };
 }
 
@@ -89,7 +104,7 @@ function loadOrCreateNodeId(layout: Layout, name: string): string {
 async function requestAsWitness(options: JoinOptions, token: JoinToken, node: string): Promise<JoinResponse> {
   const { layout, address } = options;
   try {
-    return await requestJoin(address, token, buildJoinRequest(options, token, node));
+    return await requestJoin(address, token, buildJoinRequest(options, token, node), options.onWait);
   } catch (error) {
     if (!(error instanceof ClusterError) || error.code !== 'removed') throw error;
     const generation = readClusterFile(layout)?.generation;
@@ -133,25 +148,17 @@ function buildJoinRequest(
   };
 }
 
-/** Repeats the request until the response lists this machine as an etcd member. */
-async function waitUntilListed(
-  first: JoinResponse,
-  send: () => Promise<JoinResponse>,
-  peerUrl: string,
-): Promise<JoinResponse> {
-  const deadlineMs = performance.now() + MEMBERSHIP_WAIT_MS;
-  let response = first;
-  while (!response.engineMembers.some((member) => member.peerUrl === peerUrl)) {
-    if (performance.now() > deadlineMs) {
-      throw new ClusterError(
-        'engine-failed',
-        'The voters have not taken the witness in yet. Run it again with the same token.',
-      );
-    }
-    await sleep(RETRY_MS);
-    response = await send();
-  }
-  return response;
+/** Rejects with `not-now` until the response lists this machine as an etcd member. The gateways become voters first. */
+async function requestListing(options: JoinOptions, token: JoinToken, node: string): Promise<JoinResponse> {
+  const response = await requestAsWitness(options, token, node);
+  const { engineMembers } = response;
+  const { etcdPeer } = ownAddresses(options.settings);
+  if (engineMembers.some(({ peerUrl }) => peerUrl === etcdPeer)) return response;
+  const voters = engineMembers.filter(({ learner }) => !learner).map(({ name }) => name);
+  throw new ClusterError(
+    'not-now',
+    `etcd has not added the witness yet; its voters are ${voters.join(', ')}.`,
+  );
 }
 
 async function startWitness(

@@ -17,33 +17,58 @@ import {
 import { exchange, PeerError, splitAddress } from '#node/cluster/peer/link/peer-client.ts';
 import { nodeIdFromCertificate } from '#node/cluster/peer/link/peer-identity.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
+import { retryWhileWorking } from '#node/platform/runtime/retry-while-working.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { JoinToken } from './join-token.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const JOIN_TIMEOUT_MS = 60_000; // The member waits for the quorum and for signatures.
-/**
- * Covers transient failures: the ledger reopens while voters change, an election takes seconds, and replacing the
- * cluster key takes longer.
- */
-const RETRY_WINDOW_MS = 30_000;
-const TRANSIENT_CODES: ReadonlySet<unknown> = new Set(['no-quorum', 'not-now']);
+const NO_QUORUM_WINDOW_MS = 30_000; // An election takes seconds.
+/** The member's processes cannot be seen from here, so the wait ends after ten times this without a new reason. */
+const BUSY_CPU_MS_MAX = 30_000;
 
 /** `shadow` is the member's `spool.shadow`; null if it runs an earlier release. */
 type AdmittedResponse = JoinResponse & { readonly shadow: string | null };
 
-/** Rejects with ClusterError. Transient errors are retried for half a minute first. */
+/** Repeats `attempt` while the member is busy, as when it reopens its log or replaces the cluster key. */
+export function whileMemberIsBusy<T>(
+  attempt: () => Promise<T>,
+  onWait?: (reason: string) => void,
+): Promise<T> {
+  return retryWhileWorking(attempt, {
+    getActivity: () => null,
+    cpuMsMax: BUSY_CPU_MS_MAX,
+    isTransient: ({ code }) => code === 'not-now',
+    onWait,
+    toHangError: (_hang, last) =>
+      new ClusterError(
+        'not-now',
+        `${last?.message ?? 'The member does not respond.'}\nThe cluster may already list this machine. Repeat the command with the same token.`,
+      ),
+  });
+}
+
+/** Rejects with ClusterError. Transient errors are retried first. */
 export async function requestJoin(
   address: string,
   token: JoinToken,
   request: JoinRequest,
+  onWait?: (reason: string) => void,
 ): Promise<AdmittedResponse> {
+  const createdMs = performance.now();
   const [host, port] = splitAddress(address);
   if (host === '' || !/^\d{1,5}$/.test(port))
     throw new ClusterError('refused', `${address} is not HOST:PORT.`);
   const caPem = await fetchPinnedCa(host, Number(port), token);
-  const send = (): Promise<AdmittedResponse> => sendOnce({ address, host, port, caPem }, request);
-  return retryFor(send, RETRY_WINDOW_MS, ({ code }) => TRANSIENT_CODES.has(code));
+  const send = (): Promise<AdmittedResponse> => {
+    // The member would take the time spent waiting for a difference between the clocks.
+    const atMs = request.atMs + Math.round(performance.now() - createdMs);
+    return sendOnce({ address, host, port, caPem }, { ...request, atMs });
+  };
+  return whileMemberIsBusy(
+    () => retryFor(send, NO_QUORUM_WINDOW_MS, ({ code }) => code === 'no-quorum'),
+    onWait,
+  );
 }
 
 interface JoinTarget {
@@ -179,7 +204,7 @@ function refusalError(refusal: JoinRefusal, detail: string, { atMs }: JoinReques
     case 'busy':
       return new ClusterError(
         'not-now',
-        'The cluster is busy with a switchover, or is replacing the keys that a removed gateway knows. Try again in a minute.',
+        'The cluster is busy with a switchover, or is replacing the keys that a removed gateway knows.',
       );
     case 'no-quorum':
       return new ClusterError('no-quorum', `The cluster can make no changes now: ${detail}`);

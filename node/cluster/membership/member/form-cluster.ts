@@ -43,6 +43,7 @@ import {
   startLocalEtcd,
   urlToEndpoint,
   waitForEtcd,
+  whileEtcdWorks,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { ownAddresses, toMemberHosts } from '#node/cluster/membership/own-addresses.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -193,9 +194,12 @@ async function startFirstMember(
   const endpoint = urlToEndpoint(etcdClient);
   const administration = createEtcdAdministration(layout, [endpoint]);
   try {
-    await waitForEtcd(administration, endpoint, etcdFolder(layout, FIRST_GENERATION));
-    await enableAuthentication(administration, node);
-    await grantGatewayAccess(administration, etcdPrefix(identity.clusterId), node);
+    const folder = etcdFolder(layout, FIRST_GENERATION);
+    await waitForEtcd(administration, endpoint, folder);
+    await whileEtcdWorks(folder, async () => {
+      await enableAuthentication(administration, node);
+      await grantGatewayAccess(administration, etcdPrefix(identity.clusterId), node);
+    });
   } finally {
     administration.close();
   }

@@ -23,7 +23,12 @@ import {
   loadEtcdCredentials,
 } from '#node/cluster/membership/etcd/etcd-access.ts';
 import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-binary.ts';
-import { etcdHasData, startLocalEtcd } from '#node/cluster/membership/etcd/local-etcd.ts';
+import {
+  etcdFolder,
+  etcdHasData,
+  startLocalEtcd,
+  whileEtcdWorks,
+} from '#node/cluster/membership/etcd/local-etcd.ts';
 import { saveSpoolClaims } from '#node/cluster/membership/generation/known-spools.ts';
 import { findNewerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
 import {
@@ -339,7 +344,9 @@ async function initialiseQuorum(
       ? createMemberQuorum(context, file, [])
       : createQuorumClient(layout, file, etcdEndpoints(file), 'etcd-root');
   try {
-    await initialiseLog(root, { clusterId, generation }, head);
+    const initialise = (): Promise<void> => initialiseLog(root, { clusterId, generation }, head);
+    if (file.engine === 'external') await initialise();
+    else await whileEtcdWorks(etcdFolder(layout, generation), initialise);
   } finally {
     root.close();
   }

@@ -13,6 +13,7 @@ import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/a
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { whileGatewayWorks } from '#node/admin/server/api/while-gateway-works.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import type { FoundingSettings } from '#node/cluster/administration/port.ts';
@@ -153,13 +154,20 @@ export function clusterService(
     /** Turns a standalone gateway into a cluster with one voter. */
     async init(founding: FoundingSettings, actor: Actor): Promise<void> {
       checkLogFormatFor(deps, 'SharedSettingsChanged'); // The defaults of a new cluster.
-      await cluster.formCluster(founding, actor).catch((error: Error) => {
-        const messageKey = isLogUnavailable(error) ? 'cluster.creationUnknown' : 'cluster.notCreated';
-        const cause = toClusterRefusal(error);
-        throw new AdminRefusal(cause instanceof AdminRefusal ? cause.code : 'unavailable', messageKey, {
-          cause,
-        });
-      });
+      // A ledger that has restarted has completed or undone the request, so it can be repeated.
+      const form = (): Promise<void> => cluster.formCluster(founding, actor);
+      await whileGatewayWorks(layout, form, { isTransient: ({ code }) => code === 'disconnected' }).catch(
+        (error: Error) => {
+          const messageKey =
+            isLogUnavailable(error) || error instanceof AdminRefusal
+              ? 'cluster.creationUnknown'
+              : 'cluster.notCreated';
+          const cause = toClusterRefusal(error);
+          throw new AdminRefusal(cause instanceof AdminRefusal ? cause.code : 'unavailable', messageKey, {
+            cause,
+          });
+        },
+      );
     },
     /** `member` is a node ID or name. A running gateway must have handed over its messages, unless `force` is set. */
     remove: (request: { member: string; toPair: boolean; force: boolean }, actor: Actor) =>

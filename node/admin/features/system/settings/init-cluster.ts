@@ -13,10 +13,10 @@ import { FAILOVER_DEFAULTS } from '#domain/cluster/failover-defaults.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { awaitReadModels, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { whileGatewayWorks } from '#node/admin/server/api/while-gateway-works.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
 import type { FoundingSettings } from '#node/cluster/administration/port.ts';
-import { retryFor } from '#node/platform/ipc/retry.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import { recordSharedSettings, type SettingsApplier } from './apply-settings.ts';
@@ -40,7 +40,7 @@ export function createClusterInit(
   { follower }: ClusterSettings,
   sharing: SettingsSharing,
 ) {
-  const { settings, ledger, cluster } = deps;
+  const { settings, layout, ledger, cluster } = deps;
   const canRecordSettings = maxReadableFormat() >= SHARING_FORMAT;
 
   /** Rejects until the ledger has reopened as a member that can make changes. */
@@ -54,7 +54,9 @@ export function createClusterInit(
   /** Runs `finish` once the cluster accepts changes. Its errors say that the cluster exists. */
   async function afterCreation<Result>(finish: () => Promise<Result>): Promise<Result> {
     try {
-      await retryFor(requireWritableMember, 60_000, ({ code }) => RETRYABLE_CODES.includes(code));
+      await whileGatewayWorks(layout, requireWritableMember, {
+        isTransient: ({ code }) => RETRYABLE_CODES.includes(code),
+      });
       return await finish();
     } catch (error) {
       if (!(error instanceof AdminRefusal)) throw error;

@@ -1,0 +1,56 @@
+/**
+ * A join that fails after the cluster has admitted the machine says so, and completes when it is repeated.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { after, before, it } from 'node:test';
+import { parse } from 'yaml';
+import { nodeKeyFile } from '#node/pki/keys/process/node-key.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
+import { cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
+
+let cluster: ScratchCluster;
+
+before(async () => {
+  cluster = await ScratchCluster.start();
+  await cluster.init();
+});
+after(() => cluster?.remove());
+
+it('a gateway keeps the node key that the cluster has recorded', async () => {
+  const words = await cluster.token();
+  let admittedKey = '';
+  const failAtLastStep = async (data: string, settingsFile: string): Promise<void> => {
+    const { clusterFile, keys } = dataLayout(data);
+    const obstacle = `${clusterFile}.new`;
+    mkdirSync(obstacle, { recursive: true });
+    assert.notEqual((await cli(settingsFile, 'cluster', 'join', ...words)).code, 0);
+    admittedKey = readFileSync(nodeKeyFile(keys), 'utf8');
+    rmSync(obstacle, { recursive: true });
+  };
+  const second = await cluster.joinWith(words, {}, failAtLastStep);
+  assert.equal(readFileSync(nodeKeyFile(second.layout.keys), 'utf8'), admittedKey);
+  await cluster.whole(second);
+});
+
+it('a witness whose etcd cannot start does not claim to vote', async () => {
+  const { settingsFile } = await cluster.stranger({}, 'witness');
+  const { clientPort } = parse(readFileSync(settingsFile, 'utf8')).cluster.etcd;
+  const words = await cluster.token('witness');
+  const squatter = createServer((socket) => socket.destroy());
+  await once(squatter.listen(clientPort, '127.0.0.1'), 'listening');
+  try {
+    const joined = await cli(settingsFile, 'witness', 'join', ...words);
+    assert.match(joined.error, /admitted this witness, but it does not vote: .*address already in use/);
+    const started = await cli(settingsFile, 'witness', 'start', '--once');
+    assert.deepEqual([joined.code, started.code], [1, 1], started.out);
+  } finally {
+    squatter.close();
+  }
+  await succeeds(cli(settingsFile, 'witness', 'join', ...words));
+  await cluster.voting(3);
+});
