@@ -12,8 +12,8 @@ import {
   type OpenedLedger,
 } from '#node/cluster/administration/port.ts';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
+import { discardFormation, endFormation } from '#node/cluster/membership/generation/formation.ts';
 import type { FormClusterPorts } from '#node/cluster/membership/member/form-cluster.ts';
-import { discardFormation, endFormation } from '#node/cluster/membership/member/formation.ts';
 import { createKeysClient } from '#node/pki/keys/client.ts';
 import { bracketHost } from '#node/platform/config/bracket-host.ts';
 import type { Settings } from '#node/platform/config/settings.ts';

@@ -32,6 +32,7 @@ import {
   describeExternalEtcd,
   type ExternalSettings,
 } from '#node/cluster/membership/etcd/external-settings.ts';
+import { discardFormation } from '#node/cluster/membership/generation/formation.ts';
 import { queryGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
 import {
   decodeCertificates,
@@ -40,7 +41,6 @@ import {
   type JoinRequest,
   type JoinResponse,
 } from '#node/cluster/membership/join-protocol.ts';
-import { discardFormation } from '#node/cluster/membership/member/formation.ts';
 import { ownAddresses } from '#node/cluster/membership/own-addresses.ts';
 import { createPeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { prepareHandBack } from '#node/cluster/shadow/hand-back.ts';

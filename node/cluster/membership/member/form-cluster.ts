@@ -45,6 +45,7 @@ import {
   waitForEtcd,
   whileEtcdWorks,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
+import { beginFormation, endFormation } from '#node/cluster/membership/generation/formation.ts';
 import { ownAddresses, toMemberHosts } from '#node/cluster/membership/own-addresses.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import {
@@ -56,7 +57,6 @@ import {
 } from '#node/storage/ledger/execute.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { beginFormation, endFormation } from './formation.ts';
 
 const FIRST_GENERATION = 1;
 const FIRST_KEY_VERSION = 1;
