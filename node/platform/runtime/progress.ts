@@ -12,14 +12,14 @@ const CPU_MS_MAX = 3 * MINUTE_MS;
 const CHECK_INTERVAL_MS = 1000;
 /** Timers and polling take less than this share of a core. */
 const WORKING_CPU_SHARE = 0.03;
-/** A check that sees work outweighs this many that do not, so that a process that is polling does not pass by chance. */
-const WORKING_CHECK_WEIGHT = 10;
 /** Waiting for a CPU or a disk is charged as this share of a core, so that every wait ends. */
 const CHARGED_CPU_SHARE_MIN = 0.1;
 
 export interface Activity {
   /** Whether a thread is running, or waiting for a CPU or a disk. */
   readonly isRunnable: boolean;
+  /** Stopped by a signal, as tools that limit the CPU do many times a second. */
+  readonly isStopped?: boolean;
   readonly cpuMs: number;
 }
 
@@ -57,10 +57,15 @@ function readChildren(thread: string): number[] {
 
 function readProcessTree(pid: number): Activity[] {
   try {
-    const [userTicks, systemTicks] = readStat(`/proc/${pid}`).slice(11, 13);
+    const stat = readStat(`/proc/${pid}`);
+    const [userTicks, systemTicks] = stat.slice(11, 13);
     const threads = readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}`);
     const isRunnable = threads.some((thread) => ['R', 'D'].includes(readStat(thread)[0] ?? ''));
-    const own = { isRunnable, cpuMs: (Number(userTicks) + Number(systemTicks)) * TICK_MS };
+    const own = {
+      isRunnable,
+      isStopped: stat[0] === 'T',
+      cpuMs: (Number(userTicks) + Number(systemTicks)) * TICK_MS,
+    };
     return [own, ...threads.flatMap(readChildren).flatMap(readProcessTree)];
   } catch {
     return []; // It has exited, or is hidden from this user.
@@ -73,14 +78,20 @@ export function readActivity(...pids: readonly (number | null | undefined)[]): A
   if (activities.length === 0) return null;
   return {
     isRunnable: activities.some(({ isRunnable }) => isRunnable),
+    isStopped: activities.some(({ isStopped }) => isStopped),
     cpuMs: activities.reduce((sum, { cpuMs }) => sum + cpuMs, 0),
   };
 }
 
+/** A process that cannot be read gets the benefit of the doubt. */
+function isWorking(activity: Activity | null, cpuShare: number): boolean {
+  if (activity === null || activity.isRunnable) return true;
+  return activity.isStopped ? cpuShare > 0 : cpuShare >= WORKING_CPU_SHARE;
+}
+
 /**
  * Calls `onHang` once. Checks are counted instead of time, so that pausing the whole machine does not look like a hang.
- * A process that cannot be read gets the benefit of the doubt, and counts as waiting for a CPU. Returns a function that
- * stops watching.
+ * Returns a function that stops watching.
  */
 export function watchProgress(watch: ProgressWatch): () => void {
   const { cpuMsMax = CPU_MS_MAX, intervalMs = CHECK_INTERVAL_MS } = watch;
@@ -104,8 +115,9 @@ export function watchProgress(watch: ProgressWatch): () => void {
       activity && previous ? Math.min(Math.max(activity.cpuMs - previous.cpuMs, 0), intervalMs) : 0;
     previous = activity;
     stalledMs += intervalMs;
-    if (activity === null || activity.isRunnable || usedMs >= intervalMs * WORKING_CPU_SHARE) {
-      idleMs = Math.max(0, idleMs - intervalMs * WORKING_CHECK_WEIGHT);
+    if (isWorking(activity, usedMs / intervalMs)) {
+      // Not reset, because on a busy machine even a process that only polls is often waiting for a CPU.
+      idleMs = Math.max(0, idleMs - intervalMs);
       chargedMs += Math.max(usedMs, intervalMs * CHARGED_CPU_SHARE_MIN);
     } else {
       idleMs += intervalMs;

@@ -5,7 +5,7 @@ import { beginWait } from './start-status.ts';
 
 const RETRY_MS = 1000;
 
-/** Retries for as long as the error is transient, and reports the wait when it begins. */
+/** Retries for as long as the error is transient, and logs one line at the first. */
 export async function waitFor<T>(
   log: Pick<Log, 'warn'>,
   description: string,
@@ -13,19 +13,18 @@ export async function waitFor<T>(
   isTransient: (error: unknown) => boolean,
   retryMs: number = RETRY_MS,
 ): Promise<T> {
-  let endWait: (() => void) | undefined;
+  const endWait = beginWait(description); // An attempt may itself wait for a busy process.
   try {
-    for (;;) {
+    for (let isFirst = true; ; isFirst = false) {
       try {
         return await attempt();
       } catch (error) {
         if (!isTransient(error)) throw error;
-        if (!endWait) log.warn({ reason: (error as Error).message }, `waiting for ${description}`);
-        endWait ??= beginWait(description);
+        if (isFirst) log.warn({ reason: (error as Error).message }, `waiting for ${description}`);
       }
       await sleep(retryMs);
     }
   } finally {
-    endWait?.();
+    endWait();
   }
 }

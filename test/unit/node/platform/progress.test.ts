@@ -37,8 +37,8 @@ describe('a process hangs', () => {
     assert.equal(describeHang(hang!), 'has done nothing for 2 minutes');
   });
 
-  it('even if its timers keep running', async (t) => {
-    const hang = await watchForAnHour(t, (second) => ({ isRunnable: second % 50 === 0, cpuMs: second * 10 }));
+  it('even if it polls, and is often waiting for a CPU', async (t) => {
+    const hang = await watchForAnHour(t, (second) => ({ isRunnable: second % 3 === 0, cpuMs: second * 10 }));
     assert.equal(hang?.kind, 'idle');
   });
 
@@ -50,6 +50,11 @@ describe('a process hangs', () => {
   it('only after half an hour if it gets a hundredth of a core', async (t) => {
     const hang = await watchForAnHour(t, (second) => ({ isRunnable: true, cpuMs: second * 10 }));
     assert.deepEqual(hang, { kind: 'busy', stalledMs: 1_800_000 });
+  });
+
+  it('only after half an hour if it is paused most of the time', async (t) => {
+    const paused = (second: number) => ({ isRunnable: false, isStopped: true, cpuMs: second * 10 });
+    assert.equal((await watchForAnHour(t, paused))?.kind, 'busy');
   });
 
   it('only after half an hour if its activity cannot be read', async (t) => {
