@@ -7,6 +7,7 @@ import { accept, type Decider, type Timed } from '#domain/kernel/decider.ts';
 export const CHECKLIST_STREAM = 'go-live-checklist';
 
 export const CHECKLIST_ITEMS = [
+  'ca-name',
   'configuration',
   'public-links',
   'signatures',

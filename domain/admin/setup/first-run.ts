@@ -43,11 +43,27 @@ const webmailSite = {
   port: port.optional(),
 };
 
+const organisation = z.strictObject({
+  name: organisationName,
+  language: z.enum(LANGUAGES),
+  country: country.optional(),
+});
+const listen = z.strictObject({
+  address: z.union([z.ipv4(), z.ipv6()], 'an IP address'),
+  insidePort: port,
+  outsidePort: port,
+});
+const ownCa = z.strictObject({
+  kind: z.literal('own'),
+  organization: organisationName,
+  country,
+  crlUrl: wordSchema.regex(/^http:\/\/[a-z0-9.-]+(?::[1-9]\d{0,4})?\/[\w./-]+\.crl$/i, FIELD_MESSAGES.crlUrl),
+});
+const importedCa = z.strictObject({ kind: z.literal('import') });
+
 export const answersSchema = z.strictObject({
   /** What external users see in notifications, PDFs and webmail. Also names the CA, unless `authority` is given. */
-  organisation: z
-    .strictObject({ name: organisationName, language: z.enum(LANGUAGES), country: country.optional() })
-    .nullish(),
+  organisation: organisation.nullish(),
   hostname: host.nullish(),
   timeZone: z.string().refine(isTimeZone, FIELD_MESSAGES.timeZone).nullish(),
   domains: z.array(wordSchema).min(1).max(LIST_MAX).nullish(),
@@ -69,13 +85,8 @@ export const answersSchema = z.strictObject({
       z.strictObject({ kind: z.literal('filter'), peers: ranges }),
     ])
     .nullish(),
-  listen: z
-    .strictObject({
-      address: z.union([z.ipv4(), z.ipv6()], 'an IP address'),
-      insidePort: port,
-      outsidePort: port,
-    })
-    .refine((listen) => listen.insidePort !== listen.outsidePort, FIELD_MESSAGES.differentPorts)
+  listen: listen
+    .refine(({ insidePort, outsidePort }) => insidePort !== outsidePort, FIELD_MESSAGES.differentPorts)
     .nullish(),
   nextHop: z
     .discriminatedUnion('kind', [
@@ -84,20 +95,7 @@ export const answersSchema = z.strictObject({
     ])
     .nullish(),
   /** The CA that issues users' certificates: a new built-in one, or an imported one. */
-  authority: z
-    .discriminatedUnion('kind', [
-      z.strictObject({
-        kind: z.literal('own'),
-        organization: organisationName,
-        country,
-        crlUrl: wordSchema.regex(
-          /^http:\/\/[a-z0-9.-]+(?::[1-9]\d{0,4})?\/[\w./-]+\.crl$/i,
-          FIELD_MESSAGES.crlUrl,
-        ),
-      }),
-      z.strictObject({ kind: z.literal('import') }),
-    ])
-    .nullish(),
+  authority: z.discriminatedUnion('kind', [ownCa, importedCa]).nullish(),
   encryption: ruleChoicesSchema.nullish(),
   /** How the built-in webmail gets HTTPS, if `encryption` needs webmail and there is no other server. */
   webmail: z
@@ -123,6 +121,20 @@ export const answersSchema = z.strictObject({
 });
 
 export type Answers = z.infer<typeof answersSchema>;
+
+/** Answers as they are given. The defaults of these sections depend on the gateway, which adds them before it saves the answers. */
+export const partialAnswersSchema = answersSchema.extend({
+  organisation: organisation.partial({ language: true }).nullish(),
+  listen: listen.partial().nullish(),
+  authority: z
+    .discriminatedUnion('kind', [
+      ownCa.partial({ organization: true, country: true, crlUrl: true }),
+      importedCa,
+    ])
+    .nullish(),
+});
+
+export type PartialAnswers = z.infer<typeof partialAnswersSchema>;
 
 const SCHEMA_2_ANSWERS = ['organisation', 'inbound', 'encryption', 'webmail'] as const;
 

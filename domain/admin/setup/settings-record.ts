@@ -21,7 +21,7 @@ type SettingsCommand = Timed<
   { type: 'ChangeSettings'; entries: readonly ChangedEntry[] } | { type: 'RollBackSettings'; problem: string }
 >;
 
-type SettingsEvent = Timed<
+export type SettingsEvent = Timed<
   | { type: 'SettingsChanged'; entries: readonly ChangedEntry[] }
   /** The last change was rolled back. */
   | { type: 'SettingsPutBack'; problem: string }

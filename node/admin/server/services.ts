@@ -361,6 +361,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
       webmail,
       tls: tls.service,
       ocr,
+      traces: trace,
     }),
     operators,
     roles: createRolesService(deps),

@@ -8,12 +8,14 @@
 import { randomUUID } from 'node:crypto';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
+import { DEFAULT_TEMPLATE, templateDecider, templateStream } from '#domain/partners/pdf/template-record.ts';
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
 import { type KeyEvent, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { OpenPgpSigner } from '#node/formats/crypto/openpgp/signature-packet.ts';
 import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
+import { EXAMPLE_ORGANIZATION } from '#node/platform/config/setting-defaults.ts';
 import {
   appendWithRetry,
   type CommandMeta,
@@ -90,9 +92,11 @@ async function createCompanyKey(ports: CompanyKeyPorts, meta: CommandMeta, versi
   await appendWithRetry(ports.ledger, newEvents, { stream: COMPANY_KEY_STREAM, version });
 }
 
-/** The organisation name of the built-in CA. */
+/** The organisation name of the built-in CA or, in place of the example name, that of the default branding. */
 async function readCompanyName({ ledger }: CompanyKeyPorts): Promise<string> {
   const subject = (await readCa({ ledger }))?.certificate.subject;
   const [organization] = subject ? attributeValues(subject, OID.organizationName) : [];
-  return organization ?? 'Sealgate';
+  if (organization !== EXAMPLE_ORGANIZATION) return organization ?? 'Sealgate';
+  const branding = await loadState(ledger, templateDecider, templateStream(DEFAULT_TEMPLATE));
+  return branding?.company || organization;
 }

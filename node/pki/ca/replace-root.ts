@@ -1,11 +1,12 @@
 /**
- * Replaces the root and intermediate CAs of a demo installation, since a root's name and CRL URL cannot be changed.
- * Only for a root that no partner knows, because its CRL is discontinued.
+ * Replaces the root and intermediate CAs, since a root's name and CRL URL cannot be changed. The old root's CRL is
+ * discontinued.
  *
- * Everything is one append. The old intermediate CAs are revoked, so users get new certificates on demand. Their
+ * One append replaces the CAs. The old intermediate CAs are revoked, so users get new certificates on demand. Their
  * private keys are kept so that old mail can still be decrypted.
  */
 
+import { BATCH_EVENTS_MAX } from '#consensus/event-log.ts';
 import type { Decider } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { caStream, ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
@@ -15,6 +16,7 @@ import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import {
   appendWithRetry,
   type CommandMeta,
+  execute,
   loadState,
   metaForStep,
   toNewEvent,
@@ -33,11 +35,14 @@ export async function canReplaceRoot(ports: Pick<CaPorts, 'ledger'>): Promise<bo
   return usersCa.certificate.issuer.key === root.certificate.subject.key;
 }
 
-/** `issued` lists the fingerprints of the certificates issued by the old root and its intermediate CAs. */
+/**
+ * `listIssued` returns the fingerprints of the certificates under the old root, the CAs' first. It is called once the new
+ * keys exist, and may reject to keep the old root.
+ */
 export async function replaceRoot(
   ports: CaPorts,
   settings: CaSettings,
-  issued: readonly string[],
+  listIssued: () => Promise<readonly string[]>,
   meta: CommandMeta,
 ): Promise<void> {
   const { ledger } = ports;
@@ -62,12 +67,19 @@ export async function replaceRoot(
   if (!old) throw new Error('there is no root to replace');
   const at = meta.atMs;
   await addEvents(trustAnchorDecider, anchorStream(old.facts.sha256), { type: 'RemoveTrustAnchor', at });
-  const revoke = { type: 'RevokeCertificate', reason: 'superseded', at } as const;
-  for (const sha256 of issued) await addEvents(certificateDecider, certificateStream(sha256), revoke);
   // The company key bears the root's name. A new one is created on demand.
   const companyKey = await loadState(ledger, companyKeyDecider, COMPANY_KEY_STREAM);
   if (companyKey !== null)
     await addEvents(keyRecordDecider, keyStream(companyKey), { type: 'RetireKey', at });
+  const revoke = { type: 'RevokeCertificate', reason: 'superseded', at } as const;
+  // Certificates that do not fit into the append are already unusable through their revoked issuer.
+  const remaining: string[] = [];
+  for (const sha256 of await listIssued()) {
+    if (newEvents.length >= BATCH_EVENTS_MAX) remaining.push(sha256);
+    else await addEvents(certificateDecider, certificateStream(sha256), revoke);
+  }
   await appendWithRetry(ledger, newEvents, { stream: caStream(ROOT_CA_ID), version: old.version });
+  for (const sha256 of remaining)
+    await execute(ledger, certificateDecider, certificateStream(sha256), revoke, metaForStep(meta, sha256));
   await ensureCrls(ports, metaForStep(meta, 'lists'));
 }

@@ -18,7 +18,7 @@ import { RETENTION_DAYS_MAX } from './retention.ts';
 import { scanSettings } from './scan-settings.ts';
 import { sendSettings } from './send-settings.ts';
 import { serviceSettings } from './service-settings.ts';
-import { EXAMPLE_HOSTNAME, HEALTH_PORT } from './setting-defaults.ts';
+import { EXAMPLE_HOSTNAME, EXAMPLE_ORGANIZATION, HEALTH_PORT } from './setting-defaults.ts';
 import {
   filePath,
   listenAddress,
@@ -327,11 +327,11 @@ export const settingsSchema = z.strictObject({
       memoryMb: z.number().int().min(100).default(1500),
     })
     .optional(),
-  /** The built-in CA. A change of the names or `crlUrl` does not affect an existing CA; `ocspUrl` can be set at any time. */
+  /** The built-in CA. A change of the names or `crlUrl` affects an existing CA only through the setup; `ocspUrl` can be set at any time. */
   ca: z
     .strictObject({
       commonName: z.string().min(1).max(64).default('Sealgate Internal Mail CA'),
-      organization: z.string().min(1).max(64).default('Example Organisation'),
+      organization: z.string().min(1).max(64).default(EXAMPLE_ORGANIZATION),
       country: z
         .string()
         .regex(/^[A-Z]{2}$/, 'two letters, ISO 3166-1')

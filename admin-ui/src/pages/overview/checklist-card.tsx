@@ -23,6 +23,7 @@ const ICONS = { open: IconCircle, done: IconCircleCheckFilled, dismissed: IconCi
 
 /** The page for each item, and the procedure that it requires. */
 const PAGES = {
+  'ca-name': ['/system/setup', 'setup.state'],
   configuration: ['/rules', 'policy.state'],
   'public-links': ['/webmail', 'webmail.policy'],
   signatures: ['/rules', 'policy.state'],

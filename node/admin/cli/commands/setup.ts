@@ -1,10 +1,12 @@
 /** `sealgate setup`: the setup wizard without a browser. */
 
 import { stringify } from 'yaml';
+import { type PartialAnswers, partialAnswersSchema } from '#domain/admin/setup/first-run.ts';
+import { valueAt, valueProblem } from '#domain/kernel/text/yaml-errors.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
-import type { Input, Output } from '#node/admin/client/api.ts';
+import type { Api, Input, Output } from '#node/admin/client/api.ts';
 import { readConfigText } from '#node/platform/config/read-config-text.ts';
-import { readYaml } from '#node/platform/config/read-yaml.ts';
+import { readYaml, type YamlProblem } from '#node/platform/config/read-yaml.ts';
 import { formatAlertLines } from '../core/alert-lines.ts';
 import {
   arg,
@@ -16,10 +18,11 @@ import {
   optionalReason,
   required,
 } from '../core/command.ts';
-import { flatten, indent } from '../core/output.ts';
+import { flatten, indent, type Lines } from '../core/output.ts';
 import { awaitRestart, describeSettingsOutcome, formatSettingChanges } from './config-outcome.ts';
 import { SHORT_NOTES_WARNING } from './policy-template-updates.ts';
 
+type Plan = Output<'setup.plan'>;
 type Finding = Output<'setup.check'>[number];
 
 const TONE_LABELS = { good: 'ok     ', calm: 'note   ', warn: 'warning', bad: 'error  ' };
@@ -28,7 +31,7 @@ const formatFinding = ({ tone, text }: Finding): string => `${TONE_LABELS[tone]}
 const isError = ({ tone }: Finding): boolean => tone === 'bad';
 
 /** In the API, `tryOut` is demo mode and `book` is a rule set template. */
-const formatPlan = (plan: Output<'setup.plan'>): string[] =>
+const listSteps = (plan: Plan): string[] =>
   flatten([
     plan.leavesTryOut && 'Demo mode ends: from now on mail really leaves this machine.',
     plan.addedDomains.map((domain) => `The mail domain ${domain} is added.`),
@@ -53,10 +56,60 @@ const formatPlan = (plan: Output<'setup.plan'>): string[] =>
     plan.crlUrl !== null && `New certificates name the CRL at ${plan.crlUrl}`,
     plan.book !== null && `The rule set ${plan.book} replaces the published rules.`,
     plan.encryption !== null && 'Rules written from your answers replace the published rules.',
+  ]);
+
+const formatPlan = (plan: Plan): string[] =>
+  flatten([
+    listSteps(plan),
     formatSettingChanges(plan.settings),
     plan.findings.map(formatFinding),
     formatAlertLines(plan.problems),
   ]);
+
+const listChanges = (plan: Plan): string[] => [
+  ...listSteps(plan),
+  ...plan.settings.map(({ name }) => `The setting ${name} changes.`),
+];
+
+/** A plan is the difference between the answers and the gateway, so a new one shows what a failed run has left to do. */
+async function findProgress(
+  api: Api,
+  plan: Plan,
+  options: Input<'setup.plan'>,
+): Promise<Record<'done' | 'remaining', string[]>> {
+  await awaitRestart(api, { kind: 'restarting', problem: '' });
+  const next = await api.setup.plan.query(options);
+  const { authority, crlUrl } = next.findings.some(({ code }) => code === 'ca-kept') ? plan : next;
+  const remaining = listChanges({ ...next, authority, crlUrl });
+  return { done: listChanges(plan).filter((change) => !remaining.includes(change)), remaining };
+}
+
+const formatProgress = ({ done, remaining }: Record<'done' | 'remaining', string[]>): Lines => [
+  done.length > 0 ? ['Done:', indent('  ', done)] : 'Nothing was changed.',
+  remaining.length > 0 && ['Not done:', indent('  ', remaining), 'To finish, run the same command again.'],
+];
+
+/** Reports each mistake with its line. */
+function readAnswers(file: string): PartialAnswers {
+  const failAt = (problems: readonly YamlProblem[]): CommandFailed =>
+    new CommandFailed(problems.map(({ line, message }) => `${file}:${line}: ${message}`).join('\n'));
+  const { text, findEncodingLoss } = readConfigText(file);
+  const yaml = readYaml(text);
+  if ('problems' in yaml) throw failAt(yaml.problems);
+  const loss = findEncodingLoss(yaml.value ?? {});
+  if (loss !== null) throw new CommandFailed(`${loss.place}: ${loss.problem}`);
+  const parsed = partialAnswersSchema.safeParse(yaml.value);
+  if (parsed.success) return parsed.data;
+  throw failAt(
+    parsed.error.issues.map((issue) => ({
+      line: yaml.getLine([
+        ...issue.path,
+        ...(issue.code === 'unrecognized_keys' ? issue.keys.slice(0, 1) : []),
+      ]),
+      message: `${issue.path.join('.') || '(top)'}: ${valueProblem(issue, valueAt(yaml.value, issue.path))}`,
+    })),
+  );
+}
 
 export const commands: Commands = {
   'setup show': command({
@@ -82,12 +135,7 @@ export const commands: Commands = {
     details: 'Nothing changes until `setup apply`. See docs/install/first-run.md.',
     args: { file: arg('FILE') },
     async run({ api, print }, { file }) {
-      const yaml = readYaml(readConfigText(file).text);
-      if ('problems' in yaml)
-        throw new CommandFailed(
-          yaml.problems.map(({ line, message }) => `${file}:${line}: ${message}`).join('\n'),
-        );
-      await api.setup.answer.mutate({ answers: yaml.value as Input<'setup.answer'>['answers'] });
+      await api.setup.answer.mutate({ answers: readAnswers(file) });
       const { encryption } = await api.setup.state.query();
       const choosesContent = encryption && !encryption.always && encryption.content.length > 0;
       const findings = choosesContent ? await api.policy.checkOcr.query() : [];
@@ -115,28 +163,44 @@ export const commands: Commands = {
     summary: 'Configure the gateway from the answers',
     options: {
       leaveDemo: flag('Leave demo mode, which otherwise stays on and opens no port'),
+      replaceCa: flag('Replace a CA with an example name even if others may rely on it'),
       dryRun,
       reason: optionalReason,
     },
-    async run({ api, print }, { leaveDemo, dryRun, reason }) {
-      const plan = await api.setup.plan.query({ leaveTryOut: leaveDemo });
+    async run({ api, json, print }, { leaveDemo, replaceCa, dryRun, reason }) {
+      const options = { leaveTryOut: leaveDemo, ...(replaceCa && { replaceCa }) };
+      const plan = await api.setup.plan.query(options);
       const lines = formatPlan(plan);
       if (dryRun) {
         print(plan, lines.length > 0 ? lines : 'nothing would change');
         return !plan.findings.some(isError);
       }
-      const outcome = await awaitRestart(
-        api,
-        await api.setup.carryOut.mutate({ leaveTryOut: leaveDemo, reason }),
-      );
+      if (!json && lines.length > 0) print(plan, lines);
+      const started = await api.setup.carryOut.mutate({ ...options, reason }).catch(async (error: Error) => {
+        if (!(error instanceof CommandFailed) || plan.findings.some(isError)) throw error;
+        const progress = await findProgress(api, plan, options).then(
+          formatProgress,
+          () => 'It is not known what was done. To finish, run the same command again.',
+        );
+        throw new CommandFailed(flatten([error.message, progress]).join('\n'), error.refusal, error.invalid);
+      });
+      const outcome = await awaitRestart(api, started);
+      if (outcome.kind === 'put-back') {
+        const progress = await findProgress(api, plan, options);
+        print(
+          { ...plan, ...outcome, ...progress },
+          describeSettingsOutcome(outcome),
+          formatProgress(progress),
+        );
+        return false;
+      }
       print(
         { ...plan, ...outcome },
-        lines,
         describeSettingsOutcome(outcome),
         'To see which public CAs are trusted for S/MIME, run: sealgate roots',
         'Recommended: add a second administrator, so that no operator can read mail alone after: sealgate approvals protect on',
       );
-      return outcome.kind !== 'put-back';
+      return true;
     },
   }),
 

@@ -1,8 +1,8 @@
 /** Previews and applies the wizard's answers, optionally leaving demo mode. The API calls demo mode `tryOut`. */
 
-import { Button, Group, List, Stack, TextInput } from '@mantine/core';
+import { Button, Checkbox, Group, List, Stack, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
-import { useEffect } from 'react';
+import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { ALL_QUERIES, invalidate } from '#ui/api/query-client.ts';
@@ -30,6 +30,8 @@ export function useIsApplied({ answers }: SetupState): boolean {
   return hasAnswers && plan.isSuccess && isPlanEmpty(plan.data);
 }
 
+const isCaKept = ({ findings }: Plan): boolean => findings.some(({ code }) => code === 'ca-kept');
+
 function Changes({ plan, state }: { plan: Plan; state: SetupState }) {
   const { t } = useTranslation();
   return (
@@ -55,6 +57,25 @@ function Changes({ plan, state }: { plan: Plan; state: SetupState }) {
   );
 }
 
+/** A plan is the difference between the answers and the gateway, so `plan` is what `attempted` has left to do. */
+function Unfinished({ attempted, plan, state }: { attempted: Plan; plan: Plan; state: SetupState }) {
+  const { t } = useTranslation();
+  const { authority, crlUrl } = isCaKept(plan) ? attempted : plan;
+  const remaining = describePlan({ ...plan, authority, crlUrl }, state, t);
+  const done = describePlan(attempted, state, t).filter((line) => !remaining.includes(line));
+  if (done.length === 0 || isPlanEmpty(plan)) return null;
+  return (
+    <Notice tone="warn" title={t('setup.unfinished.title')}>
+      {t('setup.unfinished.text')} {t('setup.unfinished.done')}
+      <List size="sm" spacing={4} mt={4} className="sg-long">
+        {done.map((line) => (
+          <List.Item key={line}>{line}</List.Item>
+        ))}
+      </List>
+    </Notice>
+  );
+}
+
 /** Outlives the step, because a new gateway asks for a password and 2FA as soon as it has left demo mode. */
 let isLeavingDemo = false;
 
@@ -66,9 +87,13 @@ export function ApplyStep({ state, onNext }: StepProps) {
   const leaveDemo = mode === 'leave';
   const settings = useSettings().data;
   const isRestarting = settings?.isRestarting === true;
-  const plan = useQuery({ ...planQuery(leaveDemo), enabled: !isRestarting });
+  const [replaceCa, setReplaceCa] = useState(false);
+  const [attempted, setAttempted] = useState<{ plan: Plan | undefined; leaveDemo: boolean } | null>(null);
+  const plan = useQuery({ ...planQuery(leaveDemo, replaceCa), enabled: !isRestarting });
   const apply = useMutation({
-    mutationFn: () => api.setup.carryOut.mutate({ leaveTryOut: leaveDemo, reason }),
+    mutationFn: () => api.setup.carryOut.mutate({ leaveTryOut: leaveDemo, replaceCa, reason }),
+    onMutate: () => setAttempted({ plan: plan.data, leaveDemo }),
+    onError: () => void plan.refetch(),
     onSuccess: ({ kind }) => {
       isLeavingDemo = leaveDemo && kind === 'restarting';
     },
@@ -98,6 +123,13 @@ export function ApplyStep({ state, onNext }: StepProps) {
         <RadioGroupField label={t('setup.mode.label')} {...form.field('mode')} choices={modes} />
       )}
       <QueryResult query={plan}>{(data) => <Changes plan={data} state={state} />}</QueryResult>
+      {(replaceCa || (plan.data && isCaKept(plan.data))) && (
+        <Checkbox
+          label={t('setup.replaceCa')}
+          checked={replaceCa}
+          onChange={(event) => setReplaceCa(event.currentTarget.checked)}
+        />
+      )}
       <PublicRootsNotice />
       <TextInput
         label={t('reason.label')}
@@ -111,6 +143,9 @@ export function ApplyStep({ state, onNext }: StepProps) {
         <Notice tone="warn">{t('record.needsRestart', { detail: apply.data?.problem ?? '' })}</Notice>
       )}
       <ErrorNotice error={apply.error} />
+      {attempted?.plan && attempted.leaveDemo === leaveDemo && plan.data && !apply.isPending && (
+        <Unfinished attempted={attempted.plan} plan={plan.data} state={state} />
+      )}
       <Group gap="sm">
         <Button {...actionProps(apply)} disabled={!plan.isSuccess}>
           {t(state.tryOut && leaveDemo ? 'setup.applyLeaving' : 'setup.apply')}

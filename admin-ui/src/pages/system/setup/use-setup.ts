@@ -10,8 +10,8 @@ export type Finding = Awaited<ReturnType<typeof api.setup.check.mutate>>[number]
 
 export const useSetup = () => useQuery(trpc.setup.state.queryOptions());
 
-export const planQuery = (leaveDemo: boolean) =>
-  trpc.setup.plan.queryOptions({ leaveTryOut: leaveDemo }, { staleTime: 0 });
+export const planQuery = (leaveDemo: boolean, replaceCa = false) =>
+  trpc.setup.plan.queryOptions({ leaveTryOut: leaveDemo, replaceCa }, { staleTime: 0 });
 
 export interface StepProps {
   readonly state: SetupState;

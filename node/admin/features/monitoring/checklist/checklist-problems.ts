@@ -1,13 +1,18 @@
 /** Determines what is left to do for each item of the go-live checklist. Pure. */
+
 import { effectiveSignInPolicy } from '#domain/admin/operators/sign-in-settings.ts';
 import type { ChecklistItem } from '#domain/admin/setup/checklist.ts';
 import type { DrillReport } from '#domain/admin/system/drill-report.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { isListenerChecked } from '#domain/mail/dkim/mail-checks.ts';
+import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import type { ConfigurationFinding } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
 import { getBackupStatus } from '#node/admin/features/system/backup/backup-status.ts';
 import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { hasOwnCredentials, listGatewayApprovers } from '#node/admin/server/api/operator-rights.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { findExampleName, readCaNames } from '#node/pki/ca/example-names.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 
 /** `code` is a key below `checklist.problem` in `locales/<language>/admin/overview.json`, and `names` its placeholder. */
@@ -66,6 +71,15 @@ const problemWith = (names: readonly string[], code: string): ChecklistProblem |
 /** These are listed under `configuration`, but links are not public either while they last. */
 const DEAD_LINK_CODES = ['webmail-no-server', 'webmail-no-url', 'link-loopback', 'link-not-served'];
 
+function listExampleNames({ models }: ChecklistFacts): string[] {
+  return [...models.cas.listActive()]
+    .filter(({ facts }) => facts.authorityId === ROOT_CA_ID)
+    .flatMap(
+      ({ facts }) =>
+        findExampleName(readCaNames(readCertificateCached(fromBase64Url(facts.der)), facts.crlUrl)) ?? [],
+    );
+}
+
 /** Null for an item that is done. */
 export function checklistProblems(
   checklistFacts: ChecklistFacts,
@@ -102,6 +116,7 @@ export function checklistProblems(
   );
   const hasDeadLinks = checklistFacts.findings.some(({ code }) => DEAD_LINK_CODES.includes(code));
   return {
+    'ca-name': problemWith(listExampleNames(checklistFacts), 'exampleCa'),
     configuration: configurationProblem(checklistFacts, 'configuration'),
     'public-links':
       configurationProblem(checklistFacts, 'public-links') ?? problemIf(hasDeadLinks, 'noWorkingLinks'),

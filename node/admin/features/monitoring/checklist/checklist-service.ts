@@ -105,7 +105,8 @@ export function createGoLiveChecklist(deps: ChecklistDeps) {
         findings,
       });
       const { dismissed } = models.goLive;
-      return CHECKLIST_ITEMS.map((item) => {
+      // The setup names almost every CA, so that item is listed only while it is not done.
+      return CHECKLIST_ITEMS.filter((item) => item !== 'ca-name' || problems[item]).map((item) => {
         const problem = problems[item];
         if (!problem) return { item, state: 'done', problem };
         return { item, state: dismissed.includes(item) ? 'dismissed' : 'open', problem };

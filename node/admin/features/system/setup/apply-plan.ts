@@ -19,16 +19,17 @@ import {
   awaitReadModels,
   perform,
   recordSetting,
-  type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { replaceRoot } from '#node/pki/ca/replace-root.ts';
-import { eraseAccounts, removeSampleData } from './sample-data.ts';
+import { type CaUseDeps, findCaUse } from './ca-use.ts';
+import type { Finding } from './findings.ts';
+import { eraseAccounts, removeFormerCas, removeSampleData } from './sample-data.ts';
 import type { PreparedSetup } from './setup-plan.ts';
 
-export interface ApplyPlanDeps extends ServiceDeps {
+export interface ApplyPlanDeps extends CaUseDeps {
   readonly applier: SettingsApplier;
   readonly ca: Pick<CertificateAuthority, 'revoke'>;
   readonly users: Pick<UsersService, 'addDomain' | 'removeDomain' | 'setDomainLanguage'>;
@@ -41,6 +42,11 @@ export interface ApplyPlanDeps extends ServiceDeps {
 
 /** Each command needs its own request ID. */
 const withNewRequestId = (actor: Actor): Actor => ({ ...actor, requestId: randomUUID(), atMs: Date.now() });
+
+function toRefusal({ code, name, detail, text }: Finding): AdminRefusal {
+  const messageCode = { code: `setup.finding.${code}`, params: { name, detail } };
+  return new AdminRefusal('not-allowed', { message: text, messageCode });
+}
 
 async function publishRuleSet({ policy }: ApplyPlanDeps, ruleSet: RuleSet, actor: Actor): Promise<void> {
   const { draft, version } = await policy.state();
@@ -88,17 +94,29 @@ async function applyWebmail(
   }
 }
 
+async function applyCa(deps: ApplyPlanDeps, { ca, change }: PreparedSetup, actor: Actor): Promise<void> {
+  if (ca.replacement === null) return;
+  // Mail keeps flowing while the keys are generated.
+  async function listIssued(): Promise<string[]> {
+    const use = ca.requiresUnused ? await findCaUse(deps) : null;
+    if (use) throw toRefusal(use);
+    await awaitReadModels(deps);
+    return [...deps.models.certificates.all()]
+      .filter(({ authorityId }) => authorityId !== null)
+      .sort((a, b) => Number(b.facts.usages.includes('ca')) - Number(a.facts.usages.includes('ca')))
+      .map(({ facts }) => facts.sha256);
+  }
+  const settings = { ...toCaSettings(change.draft.settings), ...ca.replacement };
+  await replaceRoot(deps, settings, listIssued, withNewRequestId(actor)).catch(throwRefusal);
+  await awaitReadModels(deps);
+  if (ca.requiresUnused) await removeFormerCas(deps, withNewRequestId(actor));
+}
+
 /** Runs before the settings change, so that no mail is sent with rules or certificates that are about to be replaced. */
 async function applyLogChanges(deps: ApplyPlanDeps, prepared: PreparedSetup, actor: Actor): Promise<void> {
-  const { plan, change, ruleSet } = prepared;
+  const { plan, ruleSet } = prepared;
   if (ruleSet) await publishRuleSet(deps, ruleSet, actor);
-  if (plan.authority !== null) {
-    const issued = [...deps.models.certificates.all()].filter(({ authorityId }) => authorityId !== null);
-    const fingerprints = issued.map(({ facts }) => facts.sha256);
-    const ca = toCaSettings(change.draft.settings);
-    await replaceRoot(deps, ca, fingerprints, withNewRequestId(actor)).catch(throwRefusal);
-    await awaitReadModels(deps);
-  }
+  await applyCa(deps, prepared, actor);
   for (const domain of plan.addedDomains) await deps.users.addDomain({ domain }, withNewRequestId(actor));
   await applyOrganisation(deps, prepared, actor);
   if (plan.inboundChecks !== null) {
@@ -132,11 +150,7 @@ export async function applyPlan(
 ): Promise<SettingsOutcome> {
   const { plan, change } = prepared;
   const blocking = plan.findings.find(({ tone }) => tone === 'bad');
-  if (blocking) {
-    const { code, name, detail, text } = blocking;
-    const messageCode = { code: `setup.finding.${code}`, params: { name, detail } };
-    throw new AdminRefusal('not-allowed', { message: text, messageCode });
-  }
+  if (blocking) throw toRefusal(blocking);
   const outcome = await deps.applier.apply(change, actor, () => applyLogChanges(deps, prepared, actor));
   if (outcome.kind === 'put-back') await rollBack(deps, prepared, actor);
   return outcome;

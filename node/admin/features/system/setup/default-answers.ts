@@ -1,7 +1,12 @@
 /** Fills in the defaults for optional answers: the ports, the CA's name and the CRL URL. */
 
 import { createSocket } from 'node:dgram';
-import type { Answers } from '#domain/admin/setup/first-run.ts';
+import { type Answers, answersSchema, type PartialAnswers } from '#domain/admin/setup/first-run.ts';
+import type { Language } from '#domain/kernel/language.ts';
+import { valueAt, valueProblem } from '#domain/kernel/text/yaml-errors.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
+import { isExampleUrl } from '#node/pki/ca/example-names.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 
 export const SMTP_PORT = 25;
@@ -30,7 +35,7 @@ function canBindPrivilegedPorts(): Promise<boolean> {
 }
 
 /** Avoids ports 80 and 443 behind a reverse proxy, which may be listening on them on this machine. */
-export async function defaultPorts({ webmail }: Answers): Promise<Ports> {
+export async function defaultPorts({ webmail }: PartialAnswers): Promise<Ports> {
   const ports = (await canBindPrivilegedPorts()) ? STANDARD_PORTS : UNPRIVILEGED_PORTS;
   return webmail?.kind === 'proxy' ? { ...UNPRIVILEGED_PORTS, smtp: ports.smtp } : ports;
 }
@@ -49,17 +54,49 @@ export function defaultListenAnswer(
   };
 }
 
+/** A production gateway keeps a CRL URL that its settings name. */
+function defaultCaAnswer({ organisation, hostname }: PartialAnswers, settings: Settings) {
+  const { country, crlUrl } = settings.ca;
+  const keepsCrlUrl = !settings.tryOut && crlUrl !== undefined && !isExampleUrl(crlUrl);
+  return {
+    kind: 'own',
+    organization: organisation?.name,
+    country: organisation?.country ?? country,
+    crlUrl: keepsCrlUrl ? crlUrl : `http://${(hostname ?? settings.hostname).toLowerCase()}/crl/internal.crl`,
+  } as const;
+}
+
 /** `inbound` implies the listeners, and `organisation` the CA. Without them, an omitted answer changes nothing. */
 export function withDefaults(answers: Answers, settings: Settings, ports: Ports): Answers {
   const { organisation, inbound } = answers;
   const completed = { ...answers };
   if (inbound && settings.tryOut) completed.listen ??= defaultListenAnswer(settings, ports);
   if (organisation)
-    completed.authority ??= {
-      kind: 'own',
-      organization: organisation.name,
-      country: organisation.country ?? settings.ca.country,
-      crlUrl: `http://${(answers.hostname ?? settings.hostname).toLowerCase()}/crl/internal.crl`,
-    };
+    completed.authority ??= { ...defaultCaAnswer(answers, settings), organization: organisation.name };
   return completed;
+}
+
+/** Fills in what a section leaves out. `saved` are the earlier answers, and `language` is the gateway's current one. */
+export async function completeSections(
+  given: PartialAnswers,
+  saved: Answers,
+  settings: Settings,
+  language: Language,
+): Promise<Answers> {
+  const { organisation, listen, authority } = given;
+  const all = { ...saved, ...given };
+  const completed = {
+    ...given,
+    ...(organisation && {
+      organisation: { language: saved.organisation?.language ?? language, ...organisation },
+    }),
+    ...(listen && { listen: { ...defaultListenAnswer(settings, await defaultPorts(all)), ...listen } }),
+    ...(authority?.kind === 'own' && { authority: { ...defaultCaAnswer(all, settings), ...authority } }),
+  };
+  const parsed = answersSchema.safeParse(completed);
+  if (parsed.success) return parsed.data;
+  const problems = parsed.error.issues.map(
+    (issue) => `${issue.path.join('.')}: ${valueProblem(issue, valueAt(completed, issue.path))}`,
+  );
+  throw new AdminRefusal('malformed', quotedText(problems.join('; ')));
 }

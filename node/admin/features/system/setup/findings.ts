@@ -74,7 +74,40 @@ const FINDINGS = {
   'example-name': ['warn', 'The gateway keeps the name {{name}}. Other mail servers may reject it.'],
   'example-authority': [
     'warn',
-    'Certificates will be issued by “{{name}}” of “Example Organisation”. This name cannot be changed after demo mode ends.',
+    'Certificates will be issued by “{{name}}” of “Example Organisation”. To name the CA, enter your organisation and run the setup again before real mail passes the gateway.',
+  ],
+  'example-crl': [
+    'warn',
+    'Certificates will name the CRL at {{name}}, which nobody can reach. Enter the gateway’s host name and run the setup again before real mail passes the gateway.',
+  ],
+  'ca-has-issued': ['warn', 'Others may rely on the current CA, because it has certified {{name}}.'],
+  'ca-in-cluster': [
+    'warn',
+    'Others may rely on the current CA, because the other gateways of the cluster use it too.',
+  ],
+  'ca-may-be-known': [
+    'warn',
+    'Others may rely on the current CA, because real mail may have passed the gateway, with a signature or a proof of delivery.',
+  ],
+  'ca-kept': [
+    'warn',
+    'The CA is kept, with “{{name}}” in its certificates. To replace it anyway, choose that in the wizard or run “sealgate setup apply --replace-ca”. Alternatively, get your users’ certificates from another CA.',
+  ],
+  'ca-replaced': [
+    'warn',
+    'Its certificates are revoked and its CRL is discontinued, so earlier signatures may no longer verify. Users get new certificates, and their old keys still decrypt. Partners need the new CA, domain certificates and OpenPGP company key, and devices need new client certificates.',
+  ],
+  'ca-reinstall': [
+    'warn',
+    'If you have installed “{{name}}” anywhere, for example to verify the gateway’s TLS certificates, install the new CA there.',
+  ],
+  'ca-irreplaceable': [
+    'calm',
+    'The built-in CA keeps “{{name}}”. It cannot be replaced while its key is offline, a CSR for an issuing CA is pending, or the issuing CA is under another root.',
+  ],
+  'ca-named': [
+    'warn',
+    '“{{name}}” is kept. Outside demo mode, the setup replaces only a CA with an example name.',
   ],
   'no-domain': [
     'warn',

@@ -141,7 +141,7 @@ async function removeUser(deps: SampleDeps, address: string, actor: Actor): Prom
  * Hides the CAs and server certificates that were revoked with a former root, and removes that root's company key, which
  * only certifies. Users' certificates stay, because decryption finds their keys through them.
  */
-async function removeFormerCas(deps: ServiceDeps, actor: Actor): Promise<void> {
+export async function removeFormerCas(deps: ServiceDeps, actor: Actor): Promise<void> {
   const { models, ledger } = deps;
   const rootEvents = await ledger.readStream(caStream(ROOT_CA_ID)).catch(throwRefusal);
   const rootPosition = rootEvents.findLast(({ kind }) => kind === 'AuthorityCreated')?.position ?? 0n;

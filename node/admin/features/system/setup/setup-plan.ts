@@ -20,50 +20,31 @@ import {
 } from '#node/admin/features/system/settings/plan-change.ts';
 import { createValueLookup } from '#node/admin/features/system/settings/settings-entries.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
 import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
 import { createRowFinder } from '#node/mail/routing/mailer-table.ts';
-import { readCa } from '#node/pki/ca/own-ca.ts';
-import { canReplaceRoot } from '#node/pki/ca/replace-root.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import { applyYamlChanges } from '#node/platform/config/apply-yaml-changes.ts';
 import { loadSettingsText } from '#node/platform/config/edit-settings.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { findEditedRoutes, formatCaName, settingsFromAnswers } from './answer-settings.ts';
+import { findEditedRoutes, settingsFromAnswers } from './answer-settings.ts';
+import type { CaUseDeps } from './ca-use.ts';
 import { findLoops } from './check-answers.ts';
 import { defaultPorts, withDefaults } from './default-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
+import { type CaPlan, planCa } from './plan-ca.ts';
 import { findBlockedPorts, findForwardedPorts } from './plan-ports.ts';
 import { planRules } from './plan-rules.ts';
 import { planWebmail } from './plan-webmail.ts';
 import { type RoutesVersion, readRouteHistory, toRouteTargets } from './route-history.ts';
 import { findSampleAccounts, findSamplePartners, findSampleUsers } from './sample-data.ts';
-import type { SetupPlan } from './setup-types.ts';
+import type { SetupOptions, SetupPlan } from './setup-types.ts';
 
 export const DEFAULT_SETTINGS = settingsSchema.parse({});
 
 export const listMailDomains = ({ models }: ServiceDeps): string[] =>
   [...models.users.domains()].map(({ domain }) => domain);
-
-export async function readCurrentCa(deps: ServiceDeps) {
-  const { settings, layout } = deps;
-  const root = await readCa(deps);
-  const subjectValue = (type: string): string =>
-    (root && attributeValues(root.certificate.subject, type)[0]) ?? '';
-  // In a cluster, other gateways may already have sent mail.
-  const isCaUnused = settings.tryOut && !isProcessEnabled('peer', settings, layout);
-  return {
-    name: subjectValue(OID.commonName),
-    organization: subjectValue(OID.organizationName),
-    country: subjectValue(OID.countryName),
-    crlUrl: root?.facts.crlUrl ?? '',
-    mayBeNamed: isCaUnused && (await canReplaceRoot(deps)),
-  };
-}
 
 function findConfigurationWarnings(next: Settings, answers: Answers, domains: readonly string[]): Finding[] {
   const findRoute = createRowFinder(next.send.routes);
@@ -131,15 +112,16 @@ async function planKeptRoutes(
 export interface PreparedSetup {
   readonly plan: SetupPlan;
   readonly change: ChangePlan;
+  readonly ca: CaPlan;
   readonly ruleSet: RuleSet | null;
   readonly brandings: readonly string[];
   readonly accounts: readonly WebmailAccount[];
 }
 
 export async function planSetup(
-  deps: ServiceDeps,
+  deps: CaUseDeps,
   firstRun: FirstRun,
-  leaveDemo: boolean,
+  { leaveTryOut: leaveDemo, replaceCa = false }: SetupOptions,
 ): Promise<PreparedSetup> {
   const { answers: savedAnswers } = firstRun;
   const { settings, models } = deps;
@@ -157,11 +139,7 @@ export async function planSetup(
   // A production gateway's other domains may have other servers, names and languages.
   const answeredDomains = answers.domains ?? domains;
 
-  const root = await readCurrentCa(deps);
-  const newCa = root.mayBeNamed && answers.authority?.kind === 'own' ? answers.authority : null;
-  const replacesCa =
-    newCa && (['organization', 'country', 'crlUrl'] as const).some((key) => newCa[key] !== root[key]);
-  const keepsExampleCa = leavesDemo && !newCa && root.organization === DEFAULT_SETTINGS.ca.organization;
+  const ca = await planCa(deps, answers, { staysInDemo, replaceCa });
   const webmail = planWebmail(deps, answers, { leavesDemo, staysInDemo, ports });
 
   const text = withSettingsErrors(() => loadSettingsText(settings));
@@ -180,7 +158,7 @@ export async function planSetup(
     domains: answeredDomains,
     editedRoutes,
     staysInDemo,
-    renamesCa: newCa !== null,
+    renamesCa: ca.updatesSettings,
     httpPort: ports.http,
     webmail: webmail.listener,
   });
@@ -193,13 +171,14 @@ export async function planSetup(
   const company = answers.organisation?.name ?? null;
   const brandings = company === null ? [] : findUnnamedBrandings(models, company, answeredDomains);
   const accounts = leavesDemo ? findSampleAccounts(models, removedDomains) : [];
+  const opensPorts = leavesDemo || webmail.listener !== null || (ca.updatesSettings && !staysInDemo);
   const findings = [
-    ...(leavesDemo || webmail.listener ? await findBlockedPorts(settings, next) : []),
+    ...(opensPorts ? await findBlockedPorts(settings, next) : []),
     ...(staysInDemo ? [] : findConfigurationWarnings(next, answers, domains)),
     ...(staysInDemo ? [] : findForwardedPorts(next, answers, webmail.url, ports)),
     ...rules.findings,
     ...(editedRoutes.length > 0 ? [createFinding('routes-kept', editedRoutes.join(', '))] : []),
-    ...(keepsExampleCa ? [createFinding('example-authority', root.name)] : []),
+    ...ca.findings,
   ];
   const problems = plannedFindings(deps, {
     ruleSet: ruleSet ?? undefined,
@@ -226,12 +205,12 @@ export async function planSetup(
     inboundChecks: staysInDemo ? null : planInboundChecks(models, answers),
     webmailUrl: webmail.url === url ? null : { before: url, after: webmail.url },
     webmailCertificate: webmail.certificate,
-    authority: replacesCa ? formatCaName(newCa.organization) : null,
-    crlUrl: replacesCa ? newCa.crlUrl : null,
+    authority: ca.replacement?.commonName ?? null,
+    crlUrl: ca.replacement?.crlUrl ?? null,
     book: (ruleSet && answers.rules?.book) ?? null,
     encryption: (ruleSet && answers.encryption) ?? null,
     findings,
     problems,
   };
-  return { plan, change, ruleSet, brandings, accounts };
+  return { plan, change, ca, ruleSet, brandings, accounts };
 }

@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod';
-import { answersSchema } from '#domain/admin/setup/first-run.ts';
+import { partialAnswersSchema } from '#domain/admin/setup/first-run.ts';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import {
@@ -16,10 +16,13 @@ import {
   router,
   singleLineString,
 } from '#node/admin/server/api/trpc.ts';
+import type { SetupOptions } from './setup-types.ts';
 
 const address = singleLineString(320).regex(/^[\x21-\x7e]+$/, FIELD_MESSAGES.asciiAddress);
 /** Whether to end demo mode. */
 const leaveTryOut = z.boolean().default(false);
+/** Replaces a CA with an example name even if somebody may rely on it. */
+const replaceCa = z.boolean().optional();
 
 export const setupRouter = router({
   state: queryProcedure({
@@ -31,7 +34,7 @@ export const setupRouter = router({
   }).query(({ ctx }) => ctx.services.setup.state()),
   /** Saves the answers of one step of the wizard. */
   answer: mutationProcedure({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ answers: answersSchema }))
+    .input(z.strictObject({ answers: partialAnswersSchema }))
     .mutation(({ ctx, input }) =>
       ctx.services.setup.answer(input.answers, actorFromContext(ctx, 'first run')),
     ),
@@ -39,7 +42,7 @@ export const setupRouter = router({
     .input(z.strictObject({}))
     .mutation(({ ctx }) => ctx.services.setup.decline(actorFromContext(ctx, 'first run'))),
   check: mutationProcedure({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ answers: answersSchema, partner: address.optional() }))
+    .input(z.strictObject({ answers: partialAnswersSchema, partner: address.optional() }))
     .mutation(({ ctx, input }) => ctx.services.setup.check(input)),
   plan: queryProcedure({
     access: 'system',
@@ -48,7 +51,7 @@ export const setupRouter = router({
     supportsPastView: false,
     discloses: 'nothing',
   })
-    .input(z.strictObject({ leaveTryOut }))
+    .input(z.strictObject({ leaveTryOut, replaceCa }))
     .query(({ ctx, input }) => ctx.services.setup.plan(input)),
   /** Applies the plan. */
   carryOut: mutationProcedure({
@@ -57,15 +60,15 @@ export const setupRouter = router({
     scope: 'gateway',
     discloses: 'nothing',
     dangerous: true,
-    sensitiveAction: defineExposure<{ leaveTryOut: boolean }>('change-system', {
-      async approvalScope({ leaveTryOut }, { setup }) {
-        const { findings: _, problems: __, ...plan } = await setup.plan({ leaveTryOut });
+    sensitiveAction: defineExposure<SetupOptions>('change-system', {
+      async approvalScope({ leaveTryOut, replaceCa }, { setup }) {
+        const { findings: _, problems: __, ...plan } = await setup.plan({ leaveTryOut, replaceCa });
         return plan;
       },
       requiresResubmit: true,
     }),
   })
-    .input(z.strictObject({ leaveTryOut, reason: optionalReason }))
+    .input(z.strictObject({ leaveTryOut, replaceCa, reason: optionalReason }))
     .mutation(forwardTo((services) => services.setup.apply)),
   sendTestMail: mutationProcedure({
     access: 'system',

@@ -2,8 +2,14 @@
 
 import { randomUUID } from 'node:crypto';
 import { isIP } from 'node:net';
-import { type Answers, firstRunDecider, firstRunStream } from '#domain/admin/setup/first-run.ts';
+import {
+  type Answers,
+  firstRunDecider,
+  firstRunStream,
+  type PartialAnswers,
+} from '#domain/admin/setup/first-run.ts';
 import { toRuleChoices } from '#domain/admin/setup/saved-choices.ts';
+import type { Language } from '#domain/kernel/language.ts';
 import { DEFAULT_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import type { OcrCheck } from '#node/admin/features/monitoring/configuration/ocr-check.ts';
 import { uniqueHostnames } from '#node/admin/features/system/endpoints/gateway-endpoints.ts';
@@ -30,13 +36,14 @@ import { isWildcard } from '#node/platform/config/wildcard-address.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import { type ApplyPlanDeps, applyPlan } from './apply-plan.ts';
 import { type CheckDeps, checkAnswers } from './check-answers.ts';
-import { defaultListenAnswer, defaultPorts, withDefaults } from './default-answers.ts';
+import { completeSections, defaultListenAnswer, defaultPorts, withDefaults } from './default-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
+import { readCurrentCa } from './plan-ca.ts';
 import { ruleSetFromAnswers } from './plan-rules.ts';
 import { hasWorkingWebmail } from './plan-webmail.ts';
 import { formatServerName, type Server, submitMessage } from './probe-server.ts';
-import { DEFAULT_SETTINGS, listMailDomains, planSetup, readCurrentCa } from './setup-plan.ts';
-import type { SentTestMail, SetupPlan, SetupState } from './setup-types.ts';
+import { DEFAULT_SETTINGS, listMailDomains, planSetup } from './setup-plan.ts';
+import type { SentTestMail, SetupOptions, SetupPlan, SetupState } from './setup-types.ts';
 
 type SetupDeps = ApplyPlanDeps & CheckDeps & GatewaysDeps & { readonly ocr: Pick<OcrCheck, 'checkRuleSet'> };
 
@@ -70,6 +77,11 @@ export function setupService(deps: SetupDeps) {
   const { settings, ledger, models } = deps;
   const stream = firstRunStream(settings.node);
   const readFirstRun = () => loadState(ledger, firstRunDecider, stream).catch(throwRefusal);
+  const currentLanguage = (): Language => [...models.users.domains()][0]?.settings.language ?? 'en';
+  const acceptAnswers = async (given: PartialAnswers): Promise<Answers> =>
+    validateAnswers(
+      await completeSections(given, (await readFirstRun()).answers, settings, currentLanguage()),
+    );
   return {
     async state(): Promise<SetupState> {
       const { answers, isDeclined } = await readFirstRun();
@@ -77,10 +89,9 @@ export function setupService(deps: SetupDeps) {
       const domains = listMailDomains(deps);
       const isUntouched =
         hostname === DEFAULT_SETTINGS.hostname && domains.every((domain) => domain === DEMO_DOMAIN);
-      const { name, mayBeNamed } = await readCurrentCa(deps);
+      const { commonName: name, mayBeNamed } = await readCurrentCa(deps);
       const gateways = await listKnownGateways(deps).catch(throwRefusal);
       const hops = tryOut ? [] : insideHops(gateways);
-      const [firstDomain] = models.users.domains();
       return {
         answers,
         encryption: toRuleChoices(answers),
@@ -89,7 +100,7 @@ export function setupService(deps: SetupDeps) {
         domains,
         organisation: {
           name: models.pdf.getTemplate(DEFAULT_TEMPLATE, null).company,
-          language: firstDomain?.settings.language ?? 'en',
+          language: currentLanguage(),
         },
         listen: defaultListenAnswer(settings, await defaultPorts(answers)),
         hasWebmailServer: hasWorkingWebmail(deps),
@@ -100,8 +111,8 @@ export function setupService(deps: SetupDeps) {
         mxHosts: uniqueHostnames(gateways),
       };
     },
-    async answer(answers: Answers, actor: Actor) {
-      const command = { type: 'AnswerFirstRun', answers: validateAnswers(answers) } as const;
+    async answer(answers: PartialAnswers, actor: Actor) {
+      const command = { type: 'AnswerFirstRun', answers: await acceptAnswers(answers) } as const;
       await perform(deps, firstRunDecider, stream, command, actor);
     },
     async decline(actor: Actor) {
@@ -111,9 +122,12 @@ export function setupService(deps: SetupDeps) {
      * Queries DNS and the servers named in `answers`, without sending mail. `partner` is an external address for
      * testing the next hop.
      */
-    async check(input: { answers: Answers; partner?: string | undefined }): Promise<readonly Finding[]> {
+    async check(input: {
+      answers: PartialAnswers;
+      partner?: string | undefined;
+    }): Promise<readonly Finding[]> {
       const { answers, partner } = input;
-      const request = validateAnswers(answers);
+      const request = await acceptAnswers(answers);
       const mergedAnswers = { ...(await readFirstRun()).answers, ...request };
       const ports = await defaultPorts(mergedAnswers);
       const gateways = await listKnownGateways(deps).catch(throwRefusal);
@@ -126,14 +140,14 @@ export function setupService(deps: SetupDeps) {
         testRecipient: partner ? parseAddressInput(partner) : null,
       });
     },
-    async plan({ leaveTryOut }: { leaveTryOut: boolean }): Promise<SetupPlan> {
-      const { plan, ruleSet } = await planSetup(deps, await readFirstRun(), leaveTryOut);
+    async plan(options: SetupOptions): Promise<SetupPlan> {
+      const { plan, ruleSet } = await planSetup(deps, await readFirstRun(), options);
       const plannedRuleSet = ruleSet ?? models.policy.published?.book;
       const ocrFindings = plannedRuleSet ? await deps.ocr.checkRuleSet(plannedRuleSet) : [];
       return { ...plan, problems: [...plan.problems, ...ocrFindings] };
     },
-    apply: async ({ leaveTryOut }: { leaveTryOut: boolean }, actor: Actor): Promise<SettingsOutcome> =>
-      applyPlan(deps, await planSetup(deps, await readFirstRun(), leaveTryOut), actor),
+    apply: async (options: SetupOptions, actor: Actor): Promise<SettingsOutcome> =>
+      applyPlan(deps, await planSetup(deps, await readFirstRun(), options), actor),
     /** Submits it to the mail server of the sender's domain or, in demo mode, to the gateway itself. */
     async sendTestMail(input: { sender: string; recipient: string }): Promise<SentTestMail> {
       const { encryption } = (await readFirstRun()).answers;

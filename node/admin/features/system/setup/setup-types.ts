@@ -25,7 +25,7 @@ export interface SetupState {
   readonly listen: NonNullable<Answers['listen']>;
   /** Webmail is already set up for real recipients, so the answer `webmail` is not needed. */
   readonly hasWebmailServer: boolean;
-  /** `mayBeNamed`: it is the demo CA and can still be replaced. */
+  /** `mayBeNamed`: it is the demo's CA or has an example name, and the setup can replace it. */
   readonly authority: { readonly name: string; readonly mayBeNamed: boolean };
   /**
    * The commands that make the internal mail server send to the gateway. Null in demo mode, and for servers other than
@@ -36,6 +36,13 @@ export interface SetupState {
   readonly inside: string | null;
   /** The host names of all gateways. */
   readonly mxHosts: readonly string[];
+}
+
+export interface SetupOptions {
+  /** Whether to end demo mode. */
+  readonly leaveTryOut: boolean;
+  /** Replaces a CA with an example name even if somebody may rely on it. */
+  readonly replaceCa?: boolean | undefined;
 }
 
 export interface SetupPlan {

@@ -366,7 +366,7 @@ describe('a root key that is offline', () => {
   it('is not offered for import, and leaves no sealed copy of the root that it replaced', async () => {
     assert.deepEqual(await moveIn(ROOT_CA_ID), [null]);
     const settings = toCaSettings(parts.settings);
-    await replaceRoot(parts, settings, [], by());
+    await replaceRoot(parts, settings, async () => [], by());
     const saved = await saveRootKey(parts, 'secret', by());
     assert.ok(saved.kind === 'done');
     const removed = await removeRootKey(parts, settings, { p12: saved.value, password: 'secret' }, by());

@@ -38,7 +38,7 @@ it('removes sample users, keys and CAs, and keeps what an operator added or real
   await importKey(system());
   await importKey(by('olga'));
   const issued = [...models.certificates.all()].map(({ facts }) => facts.sha256);
-  await replaceRoot(parts, { ...SETTINGS, commonName: 'Acme Mail CA' }, issued, by('olga'));
+  await replaceRoot(parts, { ...SETTINGS, commonName: 'Acme Mail CA' }, async () => issued, by('olga'));
   await awaitReadModels(parts);
   const keysOf = (address: string) => [
     models.ownKeys.listByAddress(address),
