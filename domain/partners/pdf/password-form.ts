@@ -67,6 +67,16 @@ function toProquint(high: number, low: number): string {
   return consonant(12) + vowel(10) + consonant(6) + vowel(4) + consonant(0);
 }
 
+const GENERATED_FORMS = [
+  /^(?:\d[\s-]*){25,}$/,
+  new RegExp(`^[${GROUP_LETTERS}]{${GROUP_LENGTH}}(?:[\\s-]+[${GROUP_LETTERS}]{${GROUP_LENGTH}}){3,}$`, 'i'),
+  new RegExp(`^(?:(?:[${CONSONANTS}][${VOWELS}]){2}[${CONSONANTS}][\\s-]*){5,}$`, 'i'),
+];
+
+/** Whether the input has one of the forms of `generatePassword`, with at least PASSWORD_BITS_MIN bits. */
+export const looksGenerated = (input: string): boolean =>
+  GENERATED_FORMS.some((form) => form.test(input.replace(/\p{Cf}/gu, '').trim()));
+
 /** Groups a numeric password for reading out (`48213 90577 12006`). Returns null for any other password. */
 export function groupDigits(password: string): string | null {
   if (!/^\d+$/.test(password) || password.length % SPOKEN_DIGITS !== 0) return null;

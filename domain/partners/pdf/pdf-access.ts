@@ -1,6 +1,6 @@
 /**
  * Account lockout for an external recipient in the PDF reply portal: each wrong password increases the delay
- * before the next attempt, up to a day. An attempt is recorded before the password is checked and counts as failed until it
+ * before the next attempt, up to a day. An attempt is recorded before its result is revealed and counts as failed until it
  * succeeds, so concurrent attempts do not yield extra guesses.
  *
  * Stream `pdf-access/<sender>/<recipient>`, so a failure on one gateway counts on all. An attempt during the lockout

@@ -111,6 +111,12 @@ export async function logIn(
   if (await isFromOtherPartition(ports.ledger, state, offlinePasswordNumber)) return { kind: 'unavailable' };
   const passwords = replyPasswords(pairVisibleTo(state, offlinePasswordNumber), messageSentAtMs);
   if (passwords.length === 0) return { kind: 'wrong' };
+  // A comparison that fails to run must not count. Its result is withheld until the attempt has been recorded.
+  const stream = pdfPairStream(pair.sender, pair.recipient);
+  let matchedVersion: number | null = null;
+  for (const { version } of passwords) {
+    if (await ports.keys.checkPdfPassword({ stream, version, password })) matchedVersion ??= version;
+  }
   const accessStream = pdfAccessStream(pair.sender, pair.recipient);
   const attempt = { type: 'AttemptPdfLogin', at: meta.atMs } as const;
   const attemptMeta = metaForStep(meta, 'attempt');
@@ -118,11 +124,6 @@ export async function logIn(
   if (attempted.kind === 'refused') {
     const { lockedUntil } = foldStream(pdfAccessDecider, await ports.ledger.readStream(accessStream));
     return { kind: 'locked', untilMs: lockedUntil };
-  }
-  const stream = pdfPairStream(pair.sender, pair.recipient);
-  let matchedVersion: number | null = null;
-  for (const { version } of passwords) {
-    if (await ports.keys.checkPdfPassword({ stream, version, password })) matchedVersion ??= version;
   }
   if (matchedVersion === null) return { kind: 'wrong' };
   if (isFinalStep) {

@@ -70,6 +70,8 @@ interface Attempt {
   /** The digest of the browser's current cookie, or empty. */
   readonly previousBrowser: string;
   readonly sharedSettings: SharedSettings;
+  /** Call for mailboxes that could not be checked. Once that is all of them, the attempt does not count. */
+  markUnchecked(mailboxCount: number): void;
 }
 
 /**
@@ -161,8 +163,10 @@ export function startSessions(deps: SessionDeps): Sessions {
     const [name = null, ...untried] = attempt.mailboxes;
     const mailbox = name ?? account;
     const mailboxCounterKey = hasMultiple && name !== null ? mailboxCounter(name) : null;
-    if (mailboxCounterKey) failedSignIns.recordFailure(mailboxCounterKey, mailboxCounterKey, Date.now());
-    const row = name === null ? null : await store.getMailbox(name);
+    const atMs = Date.now();
+    if (mailboxCounterKey) failedSignIns.recordFailure(mailboxCounterKey, mailboxCounterKey, atMs);
+    const storedRow = await store.getMailbox(mailbox);
+    const row = name === null ? null : storedRow;
     const { id, child, socket, uploadFolder, begin } = takePrestarted();
     const key = randomBytes(32).toString('base64url');
     const handle: SessionHandle = { kind: 'started', id, socket, key };
@@ -188,8 +192,13 @@ export function startSessions(deps: SessionDeps): Sessions {
       folder: uploadFolder,
       retentionDays: sharedSettings.keepDays,
     });
-    child.once('exit', () => {
+    child.once('exit', (exitCode) => {
       sessions.delete(id);
+      // A session that has rejected its password or code exits with 0.
+      if (session.state === 'checking' && exitCode !== 0) {
+        if (mailboxCounterKey) failedSignIns.withdrawAttempt(mailboxCounterKey, mailboxCounterKey, atMs);
+        attempt.markUnchecked(1);
+      }
       if (stopping || session.state !== 'open') return;
       calls
         .endSession({ id })
@@ -199,6 +208,7 @@ export function startSessions(deps: SessionDeps): Sessions {
       {
         key,
         mailbox: row && isOpen(row) ? mailbox : '',
+        stored: { mailbox, passwordVersion: storedRow?.record.series ?? 0 },
         verifiedMethods: listVerifiedCodeMethods(attempt.previousBrowser, mailbox),
         lock: row && isOpen(row) ? (row.chosen?.lock ?? row.record.lock) : null,
         mustChangePassword: row?.chosen === null && !row.record.ofPdf,
@@ -217,6 +227,7 @@ export function startSessions(deps: SessionDeps): Sessions {
     } catch (error) {
       // The machine is overloaded, so ask the partner to try again.
       log.error({ error: (error as Error).message }, 'cannot start a session for a sign-in');
+      attempt.markUnchecked(untried.length);
       return { kind: 'busy' };
     }
     if (untried.length > 0) {
@@ -240,13 +251,15 @@ export function startSessions(deps: SessionDeps): Sessions {
         : await orderMailboxesForSignIn(store, account, item);
       const openMailboxes = mailboxes.filter((name) => name !== null);
       const hasMultiple = openMailboxes.length > 1;
+      const atMs = Date.now();
       const waitMs = failedSignIns.beginAttempt(
         account,
         network,
-        Date.now(),
+        atMs,
         hasMultiple ? openMailboxes.map(mailboxCounter) : [],
       );
       if (waitMs > 0) return { kind: 'wait', waitMs };
+      let uncheckedCount = 0;
       return tryMailbox({
         account,
         network,
@@ -255,13 +268,19 @@ export function startSessions(deps: SessionDeps): Sessions {
         codeMessage,
         previousBrowser: previousCookieDigest,
         sharedSettings,
+        markUnchecked(mailboxCount) {
+          uncheckedCount += mailboxCount;
+          if (uncheckedCount === mailboxes.length) failedSignIns.withdrawAttempt(account, network, atMs);
+        },
       });
     },
     async tryNextMailbox({ id }) {
       const attempt = unfinished.get(id);
       if (!attempt) return null;
       unfinished.delete(id);
-      return (await waitForSlot()) ? tryMailbox(attempt) : { kind: 'busy' };
+      if (await waitForSlot()) return tryMailbox(attempt);
+      attempt.markUnchecked(attempt.mailboxes.length);
+      return { kind: 'busy' };
     },
     completeSignIn({ id, cookieDigest, previousCookieDigest }) {
       const session = sessions.get(id);

@@ -42,7 +42,7 @@ export async function issueCode(ports: CodePorts, subject: string): Promise<Issu
 export async function verifyCode(ports: CodePorts, subject: string, entered: string): Promise<CodeResult> {
   const codes = await openCodeStream(ports, subject);
   const { id } = await codes.load();
-  const isCorrect = matches(entered, codes.deriveCode(id));
+  const isCorrect = matchesSecret(entered, codes.deriveCode(id));
   const { kind } = await codes.run({ type: 'TryCode', id, isCorrect, at: ports.nowMs() });
   if (kind === 'refused') return 'expired';
   return isCorrect ? 'correct' : 'wrong';
@@ -56,13 +56,13 @@ export async function verifyShortPassword(
   password: string,
 ): Promise<boolean> {
   const codes = await openCodeStream(ports, subject);
-  const isCorrect = matches(entered, password);
+  const isCorrect = matchesSecret(entered, password);
   const { kind } = await codes.run({ type: 'TryShortPassword', isCorrect, at: ports.nowMs() });
   return kind === 'done' && isCorrect;
 }
 
 const hashSecret = (secret: string): Buffer => hash('sha256', normalizePassword(secret, true), 'buffer');
-const matches = (entered: string, secret: string): boolean =>
+export const matchesSecret = (entered: string, secret: string): boolean =>
   timingSafeEqual(hashSecret(entered), hashSecret(secret));
 
 async function openCodeStream({ ledger, pdfKeys, node }: CodePorts, subject: string) {

@@ -32,7 +32,13 @@ import {
 } from '#node/partners/webmail/protocol/sign-in-requests.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { TracedNotice } from '#node/storage/trace/notice-trace.ts';
-import { type CodePorts, issueCode, verifyCode, verifyShortPassword } from '../codes/one-time-codes.ts';
+import {
+  type CodePorts,
+  issueCode,
+  matchesSecret,
+  verifyCode,
+  verifyShortPassword,
+} from '../codes/one-time-codes.ts';
 import type { ProtectContext } from '../context/context.ts';
 import { sendNotice } from '../notices/send-notice.ts';
 import type { WriteSystemMail } from '../notices/system-mail.ts';
@@ -83,9 +89,11 @@ export const codeHandlers = (ports: CodeHandlerPorts): RequestHandler[] => [
     return kind === 'correct' ? releaseMailboxKey(ports, channel.account, method) : { kind };
   }),
 
-  defineHandler(VERIFY_SHORT_PASSWORD, async ({ mailbox, password }) => {
+  defineHandler(VERIFY_SHORT_PASSWORD, async ({ mailbox, password, stored }) => {
     const flag = unknownAccountFlag(ports, mailbox); // Now, because the account may arrive during the pause.
-    const [verdict] = await Promise.all([checkPassword(ports, mailbox, password), sleep(MIN_RESPONSE_MS)]);
+    const checking =
+      mailbox === '' ? checkNewerPassword(ports, stored, password) : checkPassword(ports, mailbox, password);
+    const [verdict] = await Promise.all([checking, sleep(MIN_RESPONSE_MS)]);
     return { ...verdict, ...flag };
   }),
 ];
@@ -120,18 +128,37 @@ export async function resolveCodeChannel(ports: CodeHandlerPorts, grant: Grant, 
     : { account, to, subject: `webmail ${method} ${account.name} ${account.opened} ${to}` };
 }
 
-async function checkPassword(ports: CodeHandlerPorts, mailbox: string, submitted: string): Promise<Verdict> {
-  const account = ports.models.webmail.findAccountByName(mailbox);
-  if (!account || !hasShortPassword(account)) return { kind: 'wrong' };
+async function isIssuedPassword(
+  ports: CodeHandlerPorts,
+  account: WebmailAccount,
+  submitted: string,
+): Promise<boolean> {
   const version = account.password;
   const password = await ports.pdfKeys.webmailPassword({ stream: accountStream(account), version });
-  const isCorrect = await verifyShortPassword(
-    ports,
-    `webmail password ${mailbox} ${version}`,
-    submitted,
-    password,
-  );
+  // A long password needs no limit here: the webmail server is given a key that is locked with it.
+  if (!hasShortPassword(account)) return matchesSecret(submitted, password);
+  return verifyShortPassword(ports, `webmail password ${account.name} ${version}`, submitted, password);
+}
+
+async function checkPassword(ports: CodeHandlerPorts, mailbox: string, submitted: string): Promise<Verdict> {
+  const account = ports.models.webmail.findAccountByName(mailbox);
+  const isCorrect =
+    account && hasShortPassword(account) && (await isIssuedPassword(ports, account, submitted));
   return isCorrect ? releaseMailboxKey(ports, account, 'password') : { kind: 'wrong' };
+}
+
+/** A password can reach its owner by SMS or through the help desk before the queue has brought it to the server. */
+async function checkNewerPassword(
+  ports: CodeHandlerPorts,
+  stored: { readonly mailbox: string; readonly passwordVersion: number } | undefined,
+  submitted: string,
+): Promise<Verdict> {
+  const account = stored && ports.models.webmail.findAccountByName(stored.mailbox);
+  const isNewer =
+    account?.status === 'open' &&
+    account.chosenAt === null &&
+    account.password > (stored?.passwordVersion ?? 0);
+  return { kind: isNewer && (await isIssuedPassword(ports, account, submitted)) ? 'unavailable' : 'wrong' };
 }
 
 export async function releaseMailboxKey(

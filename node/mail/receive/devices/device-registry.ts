@@ -51,6 +51,8 @@ export const validVerifiers = ({ passwords }: RegisteredDevice): ScramVerifier[]
   passwords.filter(({ untilMs }) => untilMs === null || Date.now() < untilMs).map(({ verifier }) => verifier);
 
 export interface DeviceRegistry {
+  /** False until `protect` has published the devices. */
+  isLoaded(): boolean;
   /** Returns null if no such device is active or it is not allowed from this peer. */
   findByName(name: string, peer: string): RegisteredDevice | null;
   /** For operators: why authentication failed. */
@@ -79,6 +81,7 @@ export function openDeviceRegistry(path: string, log: Log): DeviceRegistry {
   const isAdmitted = (device: RegisteredDevice, peer: string): boolean =>
     device.isAllowedFrom(peer) && !isExpired(device);
   return {
+    isLoaded: () => file() !== null,
     findByName(name, peer) {
       const device = current().devices.get(name.toLowerCase());
       return device && isAdmitted(device, peer) ? device : null;

@@ -98,6 +98,7 @@ export function createPasswordCheck(
 
   return {
     async verifyPassword(name, password, peer) {
+      if (!devices.isLoaded()) return 'throttled';
       const device = devices.findByName(name, peer);
       const verifiers = device ? validVerifiers(device) : [];
       const digest = device && cacheKey(device, peer, password);
@@ -121,6 +122,7 @@ export function createPasswordCheck(
       return verifier ?? { salt, rounds: ROUNDS };
     },
     verifyProof(name, peer, matches) {
+      if (!devices.isLoaded()) return 'throttled';
       const device = devices.findByName(name, peer);
       const isCorrect = device !== null && validVerifiers(device).some(matches);
       if (isCorrect && successes.has(cacheKey(device, peer, ''))) return device;

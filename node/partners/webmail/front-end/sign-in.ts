@@ -54,7 +54,7 @@ export async function attemptSignIn(
       language: visitors.getLanguage(request),
       browser: (request.headers['user-agent'] ?? '').slice(0, USER_AGENT_CHARS_MAX),
       peer: request.ip,
-    });
+    }).catch(() => 'unavailable' as const); // The session process has failed.
     if (result === 'complete' || result === 'secondFactor') {
       const origin = MAILBOX_NAME.test(address) ? address : link;
       const cookieDigest = visitors.setSessionCookie(reply, randomBytes(32).toString('base64url'), origin);

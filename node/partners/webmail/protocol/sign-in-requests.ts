@@ -17,7 +17,7 @@ const defineRequest = <Params, Result>(
 /** `key` is the private key for the method that was proved: PKCS#8, base64url. */
 const verdictSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('right'), key: z.string() }),
-  z.object({ kind: z.enum(['wrong', 'expired']) }),
+  z.object({ kind: z.enum(['wrong', 'expired', 'unavailable']) }),
 ]);
 
 export type Verdict = z.infer<typeof verdictSchema>;
@@ -76,10 +76,17 @@ export const VERIFY_ADDRESS_CODE = defineRequest(
   verdictSchema,
 );
 
-/** An empty `mailbox` is always wrong, and takes as long as any other. */
+/**
+ * An empty `mailbox` is always wrong, and takes as long as any other. `stored` is what the server has of the account, with
+ * version 0 for nothing. With it, a newer password that is still on its way to the server is `unavailable`.
+ */
 export const VERIFY_SHORT_PASSWORD = defineRequest(
   'verify-short-password',
-  z.object({ mailbox: z.string().max(32), password: z.string().max(1000) }),
+  z.object({
+    mailbox: z.string().max(32),
+    password: z.string().max(1000),
+    stored: z.object({ mailbox: z.string().max(32), passwordVersion: z.number().int() }).optional(),
+  }),
   verdictSchema,
 );
 

@@ -17,6 +17,9 @@ import type { Client, Methods } from '#node/platform/ipc/port.ts';
 /** The maximum lifetime of a session. */
 export const SESSION_MS_MAX = 12 * HOUR_MS;
 
+/** The exit code of a session that could not check its password or code (EX_TEMPFAIL in sysexits.h). */
+export const EXIT_UNCHECKED = 75;
+
 export interface SessionConfig {
   readonly id: string;
   /** Where it listens. */
@@ -24,6 +27,8 @@ export interface SessionConfig {
   readonly key: string;
   /** Empty if the account does not exist. */
   readonly mailbox: string;
+  /** What this server has of the account, which may not have arrived yet. The version is then 0. */
+  readonly stored: { readonly mailbox: string; readonly passwordVersion: number };
   /** The methods that this browser has completed for the same mailbox, in the session that this one replaces. */
   readonly verifiedMethods: readonly SignInMethod[];
   /** The mailbox's private key, encrypted with the password. Null if that is short, or the account does not exist. */

@@ -52,7 +52,7 @@ import {
   type SignInPort,
   type SignInRefusal,
 } from './session.ts';
-import { SESSION_MS_MAX, type SessionConfig, type SessionParent } from './session-calls.ts';
+import { EXIT_UNCHECKED, SESSION_MS_MAX, type SessionConfig, type SessionParent } from './session-calls.ts';
 import { sealSignIn } from './sign-in-details.ts';
 import { unlockWithAddressCode, unlockWithCode, unlockWithPassword } from './unlock.ts';
 
@@ -222,15 +222,19 @@ export async function serveSession(
     }
     const result = await openByPassword(password);
     // A PDF's mailbox is opened by the name in its link, and an account by its address.
-    return MAILBOX_NAME.test(address) === config.isPdfMailbox ? result : 'wrong';
+    return MAILBOX_NAME.test(address) === config.isPdfMailbox || result === 'unavailable' ? result : 'wrong';
   }
 
   serveSignInCall(app, 'open', async (form, reply) => {
     const { address, next, language, browser, peer } = form;
     signIn = { address, next, language, browser, peer };
     Object.assign(config, { address, peer });
-    const result = await open(form);
+    const result = await open(form).catch((error: Error) => {
+      log.error({ fault: error.name }, 'cannot check a sign-in');
+      return 'unavailable' as const;
+    });
     if (result === 'complete') await completeSignIn();
+    else if (result === 'unavailable') reply.raw.once('close', () => process.exit(EXIT_UNCHECKED));
     else if (result !== 'secondFactor') session.exitAfterResponse(reply);
     return result;
   });

@@ -51,6 +51,8 @@ export interface FailedSignIns {
   beginAttempt(account: string, network: string, nowMs: number, related?: readonly string[]): number;
   /** Counts a failure unconditionally, as for a wrong second-factor code. */
   recordFailure(account: string, network: string, nowMs: number): void;
+  /** Takes back the attempt made at `atMs`, which could not be checked. A server that has already copied it keeps it. */
+  withdrawAttempt(account: string, network: string, atMs: number): void;
   recordSuccess(account: string, nowMs: number): void;
   /** For replication. Returns everything if the cursor is empty or too old. */
   listSince(cursor: string): NewFailures;
@@ -120,6 +122,14 @@ export function openFailedSignIns(path: string): FailedSignIns {
       return 0;
     },
     recordFailure,
+    withdrawAttempt(account, network, atMs) {
+      const attempt = failures.find((failure) => String(failure) === String([atMs, account, network]));
+      if (!attempt) return;
+      failures = failures.filter((failure) => failure !== attempt);
+      const event = localEvents.findLast((candidate) => candidate.failures?.[0] === attempt);
+      if (event) event.failures = [];
+      scheduleWrite();
+    },
     recordSuccess(account, nowMs) {
       right[account] = nowMs;
       recordLocalEvent({ right: { [account]: nowMs } });

@@ -16,6 +16,7 @@ import { createLockout, toNetworkKey } from '#node/platform/auth/lockout.ts';
 import { readAssertionClaims, toRelyingParty, verifyAssertion } from '#node/platform/auth/passkey.ts';
 import { recoveryDigest } from '#node/platform/auth/recovery-codes.ts';
 import { findTotpStep, looksLikeTotp } from '#node/platform/auth/totp.ts';
+import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { OperatorsService } from './operators-service.ts';
 import { NO_PASSWORD_HASH, passwordMatches } from './password.ts';
 import { openSecret, openTicket } from './sealed-values.ts';
@@ -94,12 +95,20 @@ export class Authenticator {
     // The break-glass password is generated and unguessable. Lock by network, so that outsiders cannot keep the account
     // locked.
     const lockoutKey = isBreakGlass ? `from ${toNetworkKey(address)}` : `named ${name}`;
-    const waitMs = this.#passwordLockout.attempt(lockoutKey, address, nowMs());
+    const at = nowMs();
+    const waitMs = this.#passwordLockout.attempt(lockoutKey, address, at);
     if (waitMs > 0) return this.#lockedOut(waitMs);
     await waitForCluster(this.#deps);
     const storedAccount = await this.#operators.findAccount(name);
     const account = storedAccount?.enabled === true ? storedAccount : null;
-    const isCorrect = await passwordMatches(password, account?.passwordHash ?? NO_PASSWORD_HASH);
+    const isCorrect = await passwordMatches(password, account?.passwordHash ?? NO_PASSWORD_HASH).catch(
+      (error: Error) => {
+        this.#passwordLockout.undoAttempt(lockoutKey, address, at);
+        throw errorCode(error) === 'busy'
+          ? new AdminRefusal('unavailable', 'general.processNotResponding')
+          : error;
+      },
+    );
     if (!account || !isCorrect) return this.#fail('wrong', address);
     this.#passwordLockout.recordSuccess(lockoutKey, address);
     if (isBreakGlass) return { kind: 'authenticated', account, method: 'break-glass' };
@@ -189,12 +198,16 @@ export class Authenticator {
     const waitMs = this.#codeLockout.attempt(operator, address, at);
     if (waitMs > 0) return this.#lockedOut(waitMs);
     // Recovery codes must work even when the `keys` process is down.
-    const result = isAppCode
-      ? await this.#useAppCode(operator, app.secret, code, {
+    const checking = isAppCode
+      ? this.#useAppCode(operator, app.secret, code, {
           writable,
           mayBePartitioned: offline.untilMs !== null,
         })
-      : await this.#useRecoveryCode(operator, code);
+      : this.#useRecoveryCode(operator, code);
+    const result = await checking.catch((error: Error) => {
+      this.#codeLockout.undoAttempt(operator, address, at);
+      throw error;
+    });
     if (result === null) return this.#fail('wrong-second-step', address, operator);
     // A correct but reserved code does not count as an attempt. It clears no failures, so guessing stays slow.
     if (typeof result === 'string') this.#codeLockout.recordSuccess(operator, address);

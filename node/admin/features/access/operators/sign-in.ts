@@ -69,8 +69,9 @@ const notAllowed = (text: RefusalText): TRPCError =>
     cause: new AdminRefusal('not-allowed', text),
   });
 
-/** For callers without a sign-in form. Throws if the operator has to wait for another code. */
+/** For callers without a sign-in form. Throws if the code cannot be checked, or the operator has to wait for another. */
 function isAccepted(result: Authenticated | AuthenticationFailure): result is Authenticated {
+  if (result.kind === 'no-codes-now') throw notAllowed(refusalText('general.processNotResponding'));
   if (result.kind !== 'next-code') return result.kind === 'authenticated';
   throw notAllowed(refusalText('signIn.codeReserved', { seconds: Math.ceil(result.waitMs / 1000) }));
 }

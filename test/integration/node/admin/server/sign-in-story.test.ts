@@ -145,6 +145,16 @@ describe('an authenticator app', () => {
     }
   });
 
+  it('is not counted as a guess while it cannot be checked', async (t) => {
+    const unavailable = Object.assign(new Error('keys is down'), { code: 'unavailable' });
+    const openToken = t.mock.method(two.real.parts.keys, 'openToken', () => Promise.reject(unavailable));
+    const code = nextCode();
+    for (let attempt = 0; attempt < 7; attempt++)
+      assert.equal(await two.browser().signIn('a', 'tina', { code }), 'no-codes-now');
+    openToken.mock.restore();
+    assert.equal(await two.browser().signIn('a', 'tina', { code }), 'signed-in');
+  });
+
   it('slows down guessing, even if the password is right each time', async () => {
     const answers: string[] = [];
     while (answers.length < 6 && !answers.includes('wait')) {

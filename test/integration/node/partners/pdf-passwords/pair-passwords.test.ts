@@ -187,6 +187,21 @@ describe('a login', () => {
     assert.deepEqual(await attempt(pair, `${password}x`), { kind: 'wrong' });
     assert.deepEqual(await attempt(newPair(), password), { kind: 'wrong' });
   });
+  it('is not counted while the password cannot be compared', async () => {
+    const pair = newPair();
+    await made(pair, 'gw.1.down');
+    const password = await clear(pair, 1);
+    const ports = {
+      ...gateway.ports,
+      keys: { checkPdfPassword: () => Promise.reject(new Error('keys is down')) },
+    };
+    for (let count = 0; count < 4; count++)
+      await assert.rejects(
+        logIn(ports, pair, { password, messageSentAtMs: 0 }, meta({ atMs: AT })),
+        /keys is down/,
+      );
+    assert.equal((await attempt(pair, password)).kind, 'authenticated');
+  });
   it('is delayed longer with every wrong password, even if all arrive at once', async () => {
     const pair = newPair();
     await made(pair, 'gw.1.guess');

@@ -18,6 +18,17 @@ const path = (): string => join(folder, `${count++}.json`);
 after(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('failed sign-ins', () => {
+  it('exclude an attempt that was withdrawn, and keep the earlier ones', () => {
+    const failed = openFailedSignIns(path());
+    failed.beginAttempt('mia', 'net', NOW);
+    const { mark } = failed.listSince('');
+    failed.beginAttempt('mia', 'net', NOW + 1);
+    failed.withdrawAttempt('mia', 'net', NOW + 1);
+    assert.deepEqual(failed.listSince('').failures, [[NOW, 'mia', 'net']]);
+    assert.deepEqual(failed.listSince(mark).failures, []);
+    failed.close();
+  });
+
   it('delay an account after five, by at most five minutes, from any network', () => {
     const failed = openFailedSignIns(path());
     const waits = Array.from({ length: 6 }, (_, i) => failed.beginAttempt('mia', `net${i}`, NOW + i));

@@ -5,12 +5,29 @@ import * as fc from 'fast-check';
 import {
   generatePassword,
   groupDigits,
+  looksGenerated,
   normalizePassword,
+  PASSWORD_BITS_MIN,
+  PASSWORD_FORMS,
   randomBytesNeeded,
   validateChosenPassword,
 } from '#domain/partners/pdf/password-form.ts';
 
 describe('a generated password', () => {
+  it('is recognised in every form, unlike a passphrase', () => {
+    for (const form of PASSWORD_FORMS) {
+      const random = Uint8Array.from(
+        { length: randomBytesNeeded(form, PASSWORD_BITS_MIN) },
+        (_, i) => 37 * i,
+      );
+      const password = generatePassword(form, random);
+      for (const typed of [password, ` ${groupDigits(password) ?? password.toUpperCase()}\n`])
+        assert.ok(looksGenerated(typed), typed);
+    }
+    for (const chosen of ['green piano over seven hills', 'Xk3vN8qTw2Zr5bHd', '123456789012'])
+      assert.ok(!looksGenerated(chosen), chosen);
+  });
+
   it('in digits has nothing that is lost over the telephone, and is grouped for reading aloud', () => {
     assert.equal(randomBytesNeeded('digits', 80), 50, '25 digits are 83 bits');
     const password = generatePassword(
