@@ -51,3 +51,16 @@ export async function fetchTaggedVersions({ gitHost }: Sources, repository: stri
     ([, dotted, nss]) => dotted ?? nss!.replaceAll('_', '.'),
   );
 }
+
+/** Downloads only this file, if the host supports partial clones. */
+export async function fetchTaggedFile(
+  { scratch, gitHost }: Sources,
+  repository: string,
+  tag: string,
+  path: string,
+): Promise<string> {
+  const clone = join(scratch, repository, tag);
+  const options = ['--quiet', '--bare', '--depth=1', '--filter=blob:none', `--branch=${tag}`];
+  await run('git', ['clone', ...options, '--', `${gitHost}/${repository}`, clone]);
+  return run('git', [`--git-dir=${clone}`, 'cat-file', 'blob', `refs/tags/${tag}:${path}`]);
+}

@@ -2,6 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { readRoots } from '#node/admin/features/pki/public-roots/root-lists.ts';
+import { root, type TestCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { certdataObjects } from '#test/support/node/pki/root-lists.ts';
 import { END_OF_LIFE_FILE, ETCD_VERSIONS, upstreamProject } from './upstream-project.ts';
 
 function assertReport(
@@ -65,10 +68,61 @@ describe('the upstream check', () => {
     ]);
   });
 
-  it('fails on an old root list, and on a source that is empty or behind', async (test) => {
+  it('fails on a newer NSS only if its roots differ or cannot be read', async (test) => {
+    const project = await upstreamProject(test);
+    const [a, b, c] = ['A', 'B', 'C'].map((name) => root({ name }));
+    const trusted = (certificate: TestCertificate, date?: string): string =>
+      certdataObjects(certificate, 'TRUSTED_DELEGATOR', date);
+    const shipped = `BEGINDATA\n${trusted(a)}${trusted(b, '241130235959Z')}`;
+    const folder = 'node/admin/features/pki/public-roots';
+    for (const [purpose, file] of [
+      ['smime', 'snapshot.json'],
+      ['tls', 'tls-snapshot.json'],
+    ] as const) {
+      const roots = readRoots(Buffer.from(shipped), purpose).map(({ sha256, subject, distrustAfter }) => ({
+        sha256,
+        subject,
+        distrustAfter: distrustAfter && new Date(distrustAfter).toISOString(),
+      }));
+      project.write(`${folder}/${file}`, { version: '3.131', roots });
+    }
+    const git = (...args: string[]) =>
+      project.run('git', ['-C', 'mozilla/nss', '-c', 'user.name=a', '-c', 'user.email=a@b.example', ...args]);
+    async function checkAgainst(minor: number, certdata: string) {
+      project.write('mozilla/nss/lib/ckfw/builtins/certdata.txt', certdata);
+      for (const command of [
+        'init',
+        'config uploadpack.allowFilter true',
+        'add .',
+        'commit -m release',
+        `tag NSS_3_${minor}_RTM`,
+      ])
+        await git(...command.split(' '));
+      return project.check('--git-host', `file://${project.folder}`, 'roots');
+    }
+
+    assertReport(await checkAgainst(132, `BEGINDATA\n${trusted(b, '241130235959Z')}${trusted(a)}`), 0, [
+      'current S/MIME roots from NSS: 3.131, with the same roots as 3.132',
+      'current TLS roots from NSS: 3.131, with the same roots as 3.132',
+    ]);
+    assertReport(
+      await checkAgainst(133, `BEGINDATA\n${certdataObjects(a, 'MUST_VERIFY_TRUST')}${trusted(b)}`),
+      1,
+      [
+        'outdated S/MIME roots from NSS: 3.131 → 3.133\n removed: CN=A\n distrust date changed: CN=B\n',
+        'current TLS roots',
+      ],
+    );
+    assertReport(await checkAgainst(134, shipped + trusted(c)), 1, [
+      'outdated TLS roots from NSS: 3.131 → 3.134\n added: CN=C\n',
+    ]);
+    assertReport(await checkAgainst(135, 'moved'), 1, ['not checked S/MIME roots', 'not checked TLS roots']);
+  });
+
+  it('fails on a newer NSS that cannot be downloaded, and on a source that is empty or behind', async (test) => {
     const project = await upstreamProject(test);
     project.tags['mozilla/nss'].push('NSS_3_131_1_RTM');
-    assertReport(await project.check('roots'), 1, ['outdated TLS roots from NSS: 3.131 → 3.131.1']);
+    assertReport(await project.check('roots'), 1, ['not checked TLS roots', 'Blocks a release: roots']);
     for (const tags of [[], ['NSS_3_99_RTM']]) {
       project.tags['mozilla/nss'] = tags;
       assertReport(await project.check('roots'), 1, ['not checked S/MIME roots']);

@@ -1,6 +1,5 @@
 /** The two file formats of the public root list, intact and damaged. */
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
 import { it } from 'node:test';
 import { readRoots } from '#node/admin/features/pki/public-roots/root-lists.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -11,7 +10,7 @@ import {
   type TestCertificate,
   userCertificate,
 } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
-import { ccadbReport } from '#test/support/node/pki/root-lists.ts';
+import { ccadbReport, certdataObjects } from '#test/support/node/pki/root-lists.ts';
 
 const [a, b, c] = ['A', 'B', 'C'].map((name) => root({ name })) as [
   TestCertificate,
@@ -24,25 +23,7 @@ const EXPECTED = [
   ['CN=B', Date.UTC(2024, 10, 30, 23, 59, 59)],
 ];
 
-const octal = (bytes: Uint8Array): string =>
-  `MULTILINE_OCTAL\n${[...bytes].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('')}\nEND`;
-
-const objects = (
-  { certificate: { der } }: TestCertificate,
-  trust: string,
-  date?: string,
-): string => `# A comment
-CKA_CLASS CK_OBJECT_CLASS CKO_CERTIFICATE
-CKA_VALUE ${octal(der)}
-CKA_NSS_SERVER_DISTRUST_AFTER ${octal(Buffer.from('200101000000Z'))}
-CKA_NSS_EMAIL_DISTRUST_AFTER ${date ? octal(Buffer.from(date)) : 'CK_BBOOL CK_FALSE'}
-
-CKA_CLASS CK_OBJECT_CLASS CKO_NSS_TRUST
-CKA_CERT_SHA1_HASH ${octal(createHash('sha1').update(der).digest())}
-CKA_TRUST_SERVER_AUTH CK_TRUST CKT_NSS_TRUSTED_DELEGATOR
-CKA_TRUST_EMAIL_PROTECTION CK_TRUST CKT_NSS_${trust}
-`;
-const CERTDATA = `BEGINDATA\n${objects(c, 'MUST_VERIFY_TRUST')}${objects(a, 'TRUSTED_DELEGATOR')}${objects(b, 'TRUSTED_DELEGATOR', '241130235959Z')}`;
+const CERTDATA = `BEGINDATA\n${certdataObjects(c, 'MUST_VERIFY_TRUST')}${certdataObjects(a, 'TRUSTED_DELEGATOR')}${certdataObjects(b, 'TRUSTED_DELEGATOR', '241130235959Z')}`;
 const reportWith = (distrustAfter: string): string =>
   ccadbReport({ certificate: a.certificate.der }, { certificate: b.certificate.der, distrustAfter });
 const REPORT = reportWith('2024.11.30');
