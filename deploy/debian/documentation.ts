@@ -7,6 +7,7 @@ import { bashCompletion, fishCompletion, zshCompletion } from './completion.ts';
 import { findComponents } from './components.ts';
 import { checkLicences, renderCopyright } from './licences.ts';
 import { renderManualPage } from './manual-page.ts';
+import { ROOT } from './run-tool.ts';
 import type { Source } from './source.ts';
 import { listFiles, writeTreeFile } from './tree.ts';
 
@@ -38,7 +39,7 @@ export function collectShippedDocs(sources: string): Map<string, string | Buffer
   );
 }
 
-export const MAINTAINER = 'Sealgate developers <sealgate@users.noreply.example>';
+export const MAINTAINER: string = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).author;
 const DOC_DIR = 'usr/share/doc/sealgate';
 
 /**

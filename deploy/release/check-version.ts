@@ -1,8 +1,10 @@
-/** Checks that the manifests, the changelog, the release notes and the tag describe the same release. */
+/** Checks that the manifests, the changelog, the release notes and the tag describe the same release, and who maintains it. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const UNRELEASED_NOTICE = 'has not been released yet';
+/** RFC 2606 reserves these, so no mail reaches them. */
+const RESERVED_DOMAIN = /(^|\.)(example|invalid|localhost|test|example\.(com|net|org))\.?$/i;
 
 export const isReleaseVersion = (version: string): boolean => /^\d+\.\d+\.\d+$/.test(version);
 
@@ -24,6 +26,14 @@ function findManifestProblems(root: string, version: string): string[] {
   return Object.entries(copies)
     .filter(([, versions]) => versions.some((copy) => copy !== version))
     .map(([file]) => `${file}: its version is not ${version}`);
+}
+
+/** The author becomes the maintainer of the Debian package. */
+function findMaintainerProblems(root: string): string[] {
+  const { author } = JSON.parse(readText(root, 'package.json'));
+  const domain = /^[^<>]+ <[^\s<>@]+@([^\s<>@]+)>$/.exec(author)?.[1];
+  if (!domain) return ['package.json: the author is not of the form "Name <address>"'];
+  return RESERVED_DOMAIN.test(domain) ? [`package.json: the author ${author} is a placeholder`] : [];
 }
 
 function findDocumentProblems(root: string, version: string): string[] {
@@ -49,6 +59,7 @@ export function findVersionProblems(root: string, tag?: string): string[] {
   return [
     ...(tag === undefined || tag === `v${version}` ? [] : [`the tag is ${tag}, not v${version}`]),
     ...findManifestProblems(root, version),
+    ...findMaintainerProblems(root),
     ...findDocumentProblems(root, version),
   ];
 }

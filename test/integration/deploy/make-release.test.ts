@@ -31,6 +31,8 @@ async function releasableProject(test: TestContext) {
   const readJson = (file: string) => JSON.parse(readFileSync(join(folder, file), 'utf8'));
   const setVersion = (file: string, version: string): void => write(file, { ...readJson(file), version });
   for (const file of ['package.json', 'admin-ui/package.json']) setVersion(file, '1.2.3');
+  const setAuthor = (author?: string): void => write('package.json', { ...readJson('package.json'), author });
+  setAuthor('The maintainers <team@sealgate.internal>');
   const locked = { version: '1.2.3' };
   write('package-lock.json', { ...locked, packages: { '': locked, 'admin-ui': locked } });
   write('CHANGELOG.md', `# Changelog\n\n## 1.2.3\n\n[Release notes](${NOTES})\n\n## 1.2.2\n`);
@@ -43,6 +45,7 @@ async function releasableProject(test: TestContext) {
   return {
     ...project,
     setVersion,
+    setAuthor,
     async assertRefused(args: string[], ...problems: RegExp[]): Promise<string> {
       const { code, output } = await run(process.execPath, [SCRIPT, ...args]);
       for (const problem of [...problems, /No release was made\.\n$/]) assert.match(output, problem);
@@ -71,6 +74,16 @@ describe('npm run release', () => {
     ]);
     setVersion('package.json', '1.2.4');
     assert.ok(findVersionProblems(folder).includes('docs/releases/1.2.4.md: no such file'));
+  });
+
+  it('refuses a placeholder or a missing address as the maintainer', async (test) => {
+    const { folder, setAuthor, assertRefused, url } = await releasableProject(test);
+    for (const author of [undefined, 'Team', 'Team <a@example.org>', 'Team <a@mail.invalid>']) {
+      setAuthor(author);
+      assert.match(findVersionProblems(folder).join(), /^package\.json: the author /, author);
+    }
+    setAuthor('Sealgate developers <sealgate@users.noreply.example>');
+    await assertRefused(['--git-host', url], /the author .* is a placeholder/);
   });
 
   it('refuses a development version, changes and a used folder, and a trial build only the last two', async (test) => {
