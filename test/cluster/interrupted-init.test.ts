@@ -130,7 +130,7 @@ for (const [victim, kill] of Object.entries(VICTIMS)) {
       await kill(cluster.first, command);
       const code = await command.ended;
       const outcome = await assertWorking(cluster, 'interrupted.example');
-      t.diagnostic(`${outcome}, exit code ${code}: ${command.said()}`);
+      if (code === 1) assert.match(command.said(), /Repeat the command/);
       if (code === 0 || step !== 'etcd is starting') assert.equal(outcome, 'cluster', command.said());
       await assertRepeatCompletes(cluster);
     });
@@ -153,11 +153,10 @@ it('leaves nothing behind if etcd cannot start, and says why', async (t) => {
 });
 
 it('raises an alert for a cluster without failover settings, until its remedy is applied', async (t) => {
-  const cluster = await startGateway(t);
+  process.env.SEALGATE_TEST_READS_FORMAT = '3'; // Like release 0.2.0, which recorded none.
+  const cluster = await startGateway(t).finally(() => delete process.env.SEALGATE_TEST_READS_FORMAT);
   const { first: gateway } = cluster;
   const run = (...words: string[]) => cli(gateway.settingsFile, ...words);
-  await gateway.stop();
-  await gateway.start({ SEALGATE_TEST_READS_FORMAT: '3' }); // Like release 0.2.0, which recorded none.
   await cluster.init();
   await gateway.stop();
   await gateway.start();

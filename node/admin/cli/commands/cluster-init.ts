@@ -1,5 +1,6 @@
 /** `sealgate cluster init`. */
 
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api } from '#node/admin/client/api.ts';
 import { type CommandContext, command, dryRun, flag, optionalReason, UsageError } from '../core/command.ts';
 import { awaitRestart, formatSharePlan } from './config-outcome.ts';
@@ -29,7 +30,7 @@ export const initCommand = command({
         ? 'the cluster exists; completing its settings'
         : `creating the cluster's certificates${external ? '' : ' and starting etcd'}`,
     );
-    const shared = await api.cluster.init.mutate({ keepSettings, reason });
+    const shared = await api.cluster.init.mutate({ keepSettings, reason }).catch(adviseRepeating);
     console.error('the cluster and its failover settings are recorded; applying them');
     const problem = await awaitSettings(api);
     const isFileRestored = shared?.outcome.kind === 'put-back';
@@ -52,6 +53,12 @@ export const initCommand = command({
     return isDone;
   },
 });
+
+/** A refusal says what was done. Without a response, the gateway may still be creating the cluster. */
+function adviseRepeating(error: unknown): never {
+  if (!(error instanceof CommandFailed) || error.refusal !== null || error.invalid.length > 0) throw error;
+  throw new CommandFailed(`${error.message}\nRepeat the command: it completes whatever is missing.`);
+}
 
 function checkExternalFlag(hasFlag: boolean, isExternal: boolean): void {
   if (isExternal && !hasFlag)
