@@ -9,10 +9,11 @@
 
 import { Lock } from '#domain/kernel/lock.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import type { DestinationSpec, Router } from '#node/mail/routing/mailer-table.ts';
+import type { DestinationSpec, RouteRow, Router } from '#node/mail/routing/mailer-table.ts';
 import type { ProbeSession } from '#node/mail/smtp-client/probe-session.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
+import { derived } from '#node/platform/runtime/derived.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { CloudPeer } from './cloud/cloud-servers.ts';
 
@@ -40,25 +41,40 @@ interface Server {
   idleTimer: NodeJS.Timeout | undefined;
 }
 
+/** What is known under one version of the routes. */
+interface Routing {
+  readonly rows: readonly RouteRow[];
+  readonly cache: ReturnType<typeof boundedCache<VerificationResult>>;
+  readonly serversByKey: Map<string, Server>;
+  /** Loaded on first use. */
+  router?: Router;
+}
+
 export function createRecipientVerifier(
   { send, hostname }: Settings,
   cloudPeers: () => readonly CloudPeer[],
   log: Log,
 ): RecipientVerifier {
-  const cache = boundedCache<VerificationResult>(CACHE_ENTRIES_MAX);
-  const servers = new Map<string, Server>();
-  let route: Router | null = null;
+  /** Those that may have an open session. */
+  const servers = new Set<Server>();
+  /** Other routes may lead to other servers, so neither the results nor the sessions carry over. Idle sessions time out. */
+  const getRouting = derived(
+    () => send.routes,
+    (rows): Routing => ({ rows, cache: boundedCache(CACHE_ENTRIES_MAX), serversByKey: new Map() }),
+  );
 
   async function verify(address: string): Promise<VerificationResult> {
+    const routing = getRouting();
+    const { cache } = routing;
     const key = address.toLowerCase();
     const cached = cache.get(key);
     if (cached) return cached;
     const { createRouter } = await import('#node/mail/routing/mailer-table.ts');
-    route ??= createRouter(send.routes);
-    const spec = findCloudRoute(cloudPeers(), key) ?? route(address, false);
+    routing.router ??= createRouter(routing.rows);
+    const spec = findCloudRoute(cloudPeers(), key) ?? routing.router(address, false);
     // Without a route, our own domain's MX would be used, and that is this gateway.
     if (spec.target.kind === 'mx' && !spec.target.isNamed) return 'unsure';
-    const server = getServer(spec.key);
+    const server = getServer(routing, spec.key);
     if (performance.now() < server.backoffUntilMs) return 'unsure';
     const queuedAtMs = performance.now();
     const outcome = await server.lock.run(() =>
@@ -69,11 +85,11 @@ export function createRecipientVerifier(
     return outcome;
   }
 
-  function getServer(key: string): Server {
-    const existing = servers.get(key);
+  function getServer({ serversByKey }: Routing, key: string): Server {
+    const existing = serversByKey.get(key);
     if (existing) return existing;
     const server: Server = { session: null, lock: new Lock(), backoffUntilMs: 0, idleTimer: undefined };
-    servers.set(key, server);
+    serversByKey.set(key, server);
     return server;
   }
 
@@ -83,6 +99,7 @@ export function createRecipientVerifier(
     address: string,
   ): Promise<VerificationResult> {
     if (performance.now() < server.backoffUntilMs) return 'unsure'; // The server failed while this probe was queued.
+    servers.add(server);
     clearTimeout(server.idleTimer);
     const timer = setTimeout(() => server.session?.close(), TIMEOUT_MS);
     try {
@@ -103,6 +120,7 @@ export function createRecipientVerifier(
       server.idleTimer = setTimeout(() => {
         server.session?.quit();
         server.session = null;
+        servers.delete(server);
       }, IDLE_MS).unref();
     }
   }
@@ -110,7 +128,7 @@ export function createRecipientVerifier(
   return {
     verify,
     close() {
-      for (const { session, idleTimer } of servers.values()) {
+      for (const { session, idleTimer } of servers) {
         clearTimeout(idleTimer);
         session?.close();
       }

@@ -36,6 +36,8 @@ export interface DeliveryJobPorts {
   /** Finishes one of the attempt's jobs once `settled` resolves. */
   readonly finish: (attempt: Attempt, settled: Promise<void>) => void;
   readonly onUnreachable: (key: string) => void;
+  /** Adds jobs for these recipients to the attempt, by the current routes. */
+  readonly reroute: (attempt: Attempt, indices: readonly number[], sizeBytes: number) => void;
 }
 
 export interface DeliveryJobs {
@@ -113,6 +115,11 @@ export function createDeliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
       },
       onWithdrawn() {
         release();
+        finish(attempt, Promise.resolve());
+      },
+      onRerouted() {
+        release();
+        if (!isCancelledOrHeld(attempt)) ports.reroute(attempt, [...progress.open], sizeBytes);
         finish(attempt, Promise.resolve());
       },
       onUnreachable(failure, untilMs) {

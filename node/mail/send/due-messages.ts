@@ -14,7 +14,7 @@ export interface DuePorts {
   readonly journal: Pick<StateJournal, 'waiting'>;
   readonly destinations: Pick<DestinationSet, 'find'>;
   /** The longest interval in any retry schedule. */
-  readonly longestWaitMs: number;
+  readonly longestWaitMs: () => number;
 }
 
 export interface DueMessages {
@@ -47,7 +47,7 @@ export function createDueIndex({ journal, destinations, longestWaitMs }: DuePort
   /** A clock that was set back must not delay messages for years. */
   function dueTimeMs({ held, heldUntilMs, nextAtMs }: DeferredMessage, nowMs: number): number {
     if (held) return heldUntilMs;
-    return nextAtMs - nowMs > 2 * longestWaitMs ? nowMs : nextAtMs;
+    return nextAtMs - nowMs > 2 * longestWaitMs() ? nowMs : nextAtMs;
   }
 
   function reschedule(queueId: string): void {

@@ -48,7 +48,7 @@ export interface SchedulerPorts {
   readonly retry: RetrySettings;
   readonly lifetimeMs: number;
   /** The longest interval in any retry schedule. */
-  readonly longestWaitMs: number;
+  readonly longestWaitMs: () => number;
   readonly log: Log;
 }
 
@@ -62,6 +62,8 @@ export interface Scheduler {
   tick(): void;
   /** Retries the selected messages now, regardless of their schedule. Held ones are skipped. */
   tryNow(select: string | ((message: DeferredMessage) => boolean)): void;
+  /** Call when `router` has changed. Messages that are not yet being transmitted take the new routes, on new connections. */
+  applyNewRoutes(): void;
   /** Journals a message that has no entry yet, so that it is listed. Without an id: all such messages. */
   register(queueId?: string): Promise<void>;
   /** Null when the message is not open for delivery. */
@@ -90,7 +92,7 @@ export function createScheduler(ports: SchedulerPorts): Scheduler {
   const unreachable = new Set<string>();
   /** Messages that were seen but may not start yet. */
   const fenced = new Set<string>();
-  const longestWaitMs = Math.max(ports.longestWaitMs, SUSPEND_MS_MAX);
+  const longestWaitMs = (): number => Math.max(ports.longestWaitMs(), SUSPEND_MS_MAX);
   let opening = false;
   let stopped = false;
   const destinations = createDestinationSet(ports.destination, ports.retry, {
@@ -98,7 +100,7 @@ export function createScheduler(ports: SchedulerPorts): Scheduler {
     onReachable,
   });
   const retryIndex = createDueIndex({ journal, destinations, longestWaitMs });
-  const jobs = createDeliveryJobs({ ...ports, now, finish, onUnreachable });
+  const jobs = createDeliveryJobs({ ...ports, now, finish, onUnreachable, reroute });
   collectUnreachable();
 
   function collectUnreachable(): void {
@@ -178,12 +180,27 @@ export function createScheduler(ports: SchedulerPorts): Scheduler {
     const cachedMessage = groups.length === 1 && jobs.canCache(message.memoryBytes) ? message : null;
     const inMemory = cachedMessage && cachedMessage.memoryBytes > 0 ? cachedMessage : null;
     if (inMemory === null) message.close();
+    addJobs(attempt, groups, message.contentInfo.sizeBytes, inMemory);
+  }
+
+  function addJobs(
+    attempt: Attempt,
+    groups: readonly DestinationGroup[],
+    sizeBytes: number,
+    cachedMessage: QueuedMessage | null,
+  ): void {
     for (const { spec, indices } of groups) {
       const destination = destinations.getOrCreate(spec);
-      const job = jobs.createJob(attempt, indices, message.contentInfo.sizeBytes, inMemory, spec);
+      const job = jobs.createJob(attempt, indices, sizeBytes, cachedMessage, spec);
       attempt.withdrawals.push(() => destination.withdraw(job));
       destination.add(job);
     }
+  }
+
+  function reroute(attempt: Attempt, indices: readonly number[], sizeBytes: number): void {
+    const groups = filterByCapacity(attempt, groupByDestination(attempt, ports.router, indices));
+    attempt.openJobs += groups.length;
+    addJobs(attempt, groups, sizeBytes, null);
   }
 
   function markIdle(queueId: string): void {
@@ -336,6 +353,7 @@ export function createScheduler(ports: SchedulerPorts): Scheduler {
         if (tryStart(queueId, newMessages)) capacity -= 1;
       }
     },
+    applyNewRoutes: destinations.retireAll,
     register: (queueId) => register(queueId === undefined ? [...unregistered.keys()] : [queueId]),
     getAttempt: (queueId) => inFlight.get(queueId) ?? null,
     async idle(queueId) {

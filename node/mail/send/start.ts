@@ -8,15 +8,15 @@
 
 import { mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { createDeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
 import { createProgressClient } from '#node/cluster/shadow/clients/progress-client.ts';
 import { watchSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts';
-import { createRetryPolicyLookup, createRouter, findOwnListener } from '#node/mail/routing/mailer-table.ts';
+import type { Router } from '#node/mail/routing/mailer-table.ts';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { createTlsOptionsProvider } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { watchClock } from '#node/platform/clock/clock-watch.ts';
-import { withStoredPasswords } from '#node/platform/config/route-passwords.ts';
 import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -47,6 +47,7 @@ import { openStateJournal } from './queue/state-journal.ts';
 import { watchFolder } from './queue/watched-folder.ts';
 import { type CommandRunner, createCommandRunner, createEtrnRequestHandler } from './queue-commands.ts';
 import { createReportEnqueuer, type OriginalReader } from './reports.ts';
+import { createRouteTable } from './route-table.ts';
 import { createRouteTestHandler, toTestedRoute } from './route-test.ts';
 import { createScheduler } from './scheduler.ts';
 import { createSettlement } from './settlement.ts';
@@ -109,6 +110,7 @@ export async function startSending(
   const cloudRoutes = await openCloudRoutes({ path: layout.queueCloud, openBox, caFile, log });
   const webmail = await openWebmailRoutes(layout.queueWebmail, openBox, log);
   const queueFilePath = (queueId: string): string => `${layout.queueReady}/${queueFileName(queueId)}`;
+  let routeTable = createRouteTable(settings);
   const settlement = createSettlement({
     journal,
     trace,
@@ -132,8 +134,8 @@ export async function startSending(
       await storeProofRequest(layout, id, sealed);
       return sealed;
     },
-    fallbackAfterMs: send.tlsFallbackAfterMs,
-    getRetryPolicy: createRetryPolicyLookup(send),
+    fallbackAfterMs: () => send.tlsFallbackAfterMs,
+    getRetryPolicy: (address, route) => routeTable.getRetryPolicy(address, route),
     delayNoticeAfterMs: send.delayNoticeAfterMs,
     lifetimeMs: send.lifetimeMs,
   });
@@ -154,7 +156,7 @@ export async function startSending(
   const nowNs = (): bigint => process.hrtime.bigint();
   const runLevel = watchRunLevel(layout, log);
   const fence = createDeliveryFence({ path: layout.sendFence, progress, nowNs, log });
-  const mailerTable = createRouter(withStoredPasswords(settings), findOwnListener(settings.receive));
+  const mailerTable: Router = (...request) => routeTable.router(...request);
   const common = { journal, settlement, fence, log };
   const scheduler = createScheduler({
     ...common,
@@ -166,7 +168,7 @@ export async function startSending(
     destination: { dial, connectionSettings, connectionsMax, findProvider, recordSession, now, log },
     retry: send,
     lifetimeMs: send.lifetimeMs,
-    longestWaitMs: Math.max(...[send, ...send.routes].flatMap(({ retryAfterMs = [] }) => retryAfterMs)),
+    longestWaitMs: () => routeTable.longestWaitMs,
   });
   const runner: CommandRunner = createCommandRunner({
     ...common,
@@ -202,7 +204,7 @@ export async function startSending(
     now,
     log,
     listRoutes: () => [
-      ...withStoredPasswords(settings).map(toTestedRoute),
+      ...routeTable.rows.map(toTestedRoute),
       ...(settings.tryOut ? [] : cloudRoutes.listRoutes()),
     ],
   });
@@ -223,7 +225,16 @@ export async function startSending(
     for (const source of [ready, commands, etrnRequests, cloudRoutes, webmail, runner]) void source.stop();
     return Promise.all([scheduler.stop(STOP_TIMEOUT_MS), poller.stop(), heartbeat?.close()]);
   });
-  return shutdown;
+  return {
+    stop: () => shutdown.stop(),
+    async reload(next) {
+      const nextTable = createRouteTable(next);
+      if (isDeepStrictEqual(nextTable.rows, routeTable.rows)) return;
+      routeTable = nextTable;
+      scheduler.applyNewRoutes();
+      log.info({ routes: nextTable.rows.length }, 'new routes are in use');
+    },
+  };
 }
 
 /** Returns null under a service unit whose permissions predate the heartbeat. Mail is still delivered. */

@@ -27,6 +27,8 @@ export interface DialedConnection {
   readonly sourceAddress?: string | undefined;
   /** The recipient domain's TLS requirement for this connection. */
   readonly requirement: TlsRequirement;
+  /** Looks `requirement` up again; false if it has changed or the lookup fails. Absent if no domain's policy applies. */
+  readonly isRequirementCurrent?: () => Promise<boolean>;
   /** Set if `hostname` comes from this domain's MX records rather than from a route. */
   readonly recipientDomain?: string;
   /** Set if this is one of a route's fallback hosts. */

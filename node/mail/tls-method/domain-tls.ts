@@ -1,7 +1,7 @@
 /** Looks up a domain's mail servers and their TLS requirements as for delivery, but via the `fetch` process. */
 
 import { join } from 'node:path';
-import { resolveTlsRequirement } from '#node/mail/send/tls/find-tlsa.ts';
+import { listNextHopNames, resolveTlsRequirement } from '#node/mail/send/tls/find-tlsa.ts';
 import { openPolicyStore } from '#node/mail/send/tls/sts-policies.ts';
 import { parseStsId, parseStsPolicy, type StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import type { TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
@@ -39,7 +39,7 @@ export async function lookUpDomainTls(
     dns(domain, 'MX').catch((error: Error) => error),
   ]);
   if (mx instanceof Error) return { ...sts, mx, hosts: [] };
-  const nextHop = mx.isSecure ? [...new Set([domain, mx.owner])] : null;
+  const nextHop = listNextHopNames(domain, mx);
   const rules = { port, policy: sts.policy, dns: secureDnsFromSettings(settings) && dns };
   const hosts = mxHostNames(mx.records, domain).map(async (host) => ({
     host,

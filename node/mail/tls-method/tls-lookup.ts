@@ -5,6 +5,7 @@ import { reason } from '#domain/policy/reasons.ts';
 import { compilePattern, createRouter, getDomain, isDirect } from '#node/mail/routing/mailer-table.ts';
 import { getPeerAuthentication } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
+import { derived } from '#node/platform/runtime/derived.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type DomainTls, type DomainTlsPorts, lookUpDomainTls } from './domain-tls.ts';
 
@@ -38,10 +39,18 @@ const failedLookup = (error: string): TlsLookupResult => ({
 });
 
 export function createTlsLookup(ports: DomainTlsPorts): TlsLookup {
-  const { routes: rows, tlsExcludedDomains } = ports.settings.send;
-  const router = createRouter(rows);
-  const exclusions = tlsExcludedDomains.map(compilePattern);
-  const routes = rows.flatMap(({ name, tlsMethod }) => (name !== undefined && tlsMethod ? [name] : []));
+  const { send } = ports.settings;
+  const getRouting = derived(
+    () => send.routes,
+    (rows) => ({
+      router: createRouter(rows),
+      routes: rows.flatMap(({ name, tlsMethod }) => (name !== undefined && tlsMethod ? [name] : [])),
+    }),
+  );
+  const getExclusions = derived(
+    () => send.tlsExcludedDomains,
+    (patterns) => patterns.map(compilePattern),
+  );
   const cache = boundedCache<Promise<TlsLookupResult>>(DOMAINS_MAX);
 
   async function lookUpPublished(domain: string, port: number): Promise<TlsLookupResult> {
@@ -59,7 +68,8 @@ export function createTlsLookup(ports: DomainTlsPorts): TlsLookup {
 
   return async (address, { isCloudRouted, domainTls } = {}) => {
     const domain = getDomain(address);
-    if (exclusions.some((matches) => matches(address, domain)))
+    const { router, routes } = getRouting();
+    if (getExclusions().some((matches) => matches(address, domain)))
       return { level: null, cause: reason('cause.tls.excluded') };
     if (isCloudRouted) return { level: null, cause: reason('cause.tls.cloud'), routes };
     const spec = router(address, false);

@@ -174,10 +174,14 @@ export interface DestinationGroup {
   readonly indices: number[];
 }
 
-/** Groups the waiting recipients by destination. */
-export function groupByDestination(attempt: Attempt, router: Router): DestinationGroup[] {
+/** Groups recipients by destination; by default, all that are waiting. */
+export function groupByDestination(
+  attempt: Attempt,
+  router: Router,
+  indices: readonly number[] = waitingIndices(attempt),
+): DestinationGroup[] {
   const groups = new Map<string, DestinationGroup>();
-  for (const index of waitingIndices(attempt)) {
+  for (const index of indices) {
     const { address, comesBack: reentersGateway } = recipientAt(attempt, index);
     const routed = router(address, attempt.header.envelope.requireTls, reentersGateway, attempt.header);
     const { tls, ignoresTlsDemands } = attempt.header;

@@ -10,7 +10,7 @@ export interface FallbackPorts {
   /** Durable once it resolves. Rejects with a file system error. */
   readonly requestFallback: (request: FallbackRequest) => Promise<void>;
   /** How long a server may be unreachable. */
-  readonly fallbackAfterMs: number;
+  readonly fallbackAfterMs: () => number;
   readonly progress: Pick<ProgressClient, 'notify'>;
   readonly now: () => number;
   readonly log: Log;
@@ -28,7 +28,7 @@ export async function fallBack(
 ): Promise<boolean> {
   const { queueId, spoolId, createdAtMs } = attempt.header;
   if (result.outcome !== 'deferred' || isCancelledOrHeld(attempt)) return false;
-  if (!result.isUnverified && now() - createdAtMs < fallbackAfterMs) return false;
+  if (!result.isUnverified && now() - createdAtMs < fallbackAfterMs()) return false;
   const request = {
     queueId,
     recipients: indices,

@@ -6,6 +6,7 @@
  * after the post-quantum key share is first repeated without it.
  */
 
+import type { SecureContext } from 'node:tls';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
@@ -61,6 +62,8 @@ export interface ConnectedServer {
   readonly hasOtherServers: boolean;
   /** The fallback host of the route that this is, as `hopKey` formats it. */
   readonly fallbackHop?: string | undefined;
+  /** Whether a new connection would be subject to the same DANE records, MTA-STS policy and trusted CAs. Never rejects. */
+  meetsPolicy(): Promise<boolean>;
 }
 
 export interface Connector {
@@ -124,6 +127,22 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
     return outcome;
   }
 
+  /** Call before the handshake, so that a change during it counts. A TLS context is replaced when its CAs change. */
+  function createPolicyCheck(
+    dialled: DialedConnection,
+    level: TlsLevel,
+    keyExchange: KeyExchange,
+  ): ConnectedServer['meetsPolicy'] {
+    const getTrustedCas = (): SecureContext | undefined => {
+      if (level !== 'verified' || spec.webmail) return undefined;
+      const options =
+        spec.tenant?.tlsOptions(keyExchange) ?? connectionSettings.getTlsOptions(level, keyExchange);
+      return options.secureContext;
+    };
+    const trustedCas = getTrustedCas();
+    return async () => ((await dialled.isRequirementCurrent?.()) ?? true) && getTrustedCas() === trustedCas;
+  }
+
   /** Tries the servers in turn. Those in `plainTextServers` are tried without TLS, unless their domain requires it. */
   async function search(
     excludedServers: readonly string[],
@@ -170,6 +189,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       const isOptional = level === 'opportunistic';
       const isPlainText = isOptional && plainTextServers.includes(server);
       const keyExchange = isClassicRetry || classicServers.has(server) ? 'classic' : 'hybrid';
+      const meetsPolicy = createPolicyCheck(dialled, level, keyExchange);
       const connection = await open(dialled, isPlainText ? 'none' : level, keyExchange);
       if (!(connection instanceof ConnectionError))
         return {
@@ -177,6 +197,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
           server,
           hasOtherServers: dialled.hasOtherServers === true,
           fallbackHop: dialled.fallbackHop,
+          meetsPolicy,
         };
       if (connection.code === ANCHOR_LEARNED) continue;
       if (needsClassicRetry(connection.code, keyExchange)) {

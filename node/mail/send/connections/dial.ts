@@ -11,7 +11,7 @@
  */
 
 import { Resolver, resolveTxt } from 'node:dns/promises';
-import { SocketAddress } from 'node:net';
+import { isIP, SocketAddress } from 'node:net';
 import { join } from 'node:path';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type DestinationSpec, type Hop, hopKey } from '#node/mail/routing/mailer-table.ts';
@@ -27,13 +27,14 @@ import {
 } from '#node/mail/smtp-client/dial-host.ts';
 import { LOOP_TEXT, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
 import { NO_TLSA, NOT_IN_POLICY } from '#node/mail/smtp-client/tls/tls-failure.ts';
-import type { TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import { isSameRequirement, type TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { guardedGet } from '#node/platform/fetch/guarded-request.ts';
 import { type SecureDns, secureDnsFromSettings } from '#node/platform/fetch/secure-dns.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { gatewayNames } from '#node/platform/service-address/gateway-names.ts';
 import { stripCidrPrefix } from '#node/platform/service-address/local-addresses.ts';
+import { listNextHopNames, resolveTlsRequirement } from '../tls/find-tlsa.ts';
 import { createStsPolicies, type StsPolicies } from '../tls/sts-policies.ts';
 import type { TlsStatistics } from '../tls/tls-statistics.ts';
 import { createMxRecords, type OwnHost, type ResolveRecords } from './mx-records.ts';
@@ -142,6 +143,11 @@ async function dialMx(
       port: connection.port,
       sourceAddress: socket.localAddress,
       requirement,
+      isRequirementCurrent: () =>
+        lookUpRequirement(domain, hostname, port, mx).then(
+          (current) => current !== null && isSameRequirement(current, requirement),
+          () => false,
+        ),
       hasOtherServers: records.addressCount > 1,
     };
   } catch (error) {
@@ -155,6 +161,21 @@ async function dialMx(
     throw new DialError(toMxErrorResult(domain, error as MxError, records.hasFailed || records.hasExcluded));
   }
 }
+
+/** The domain's present requirement for one host; null if it must not be used. Rejects if a lookup fails. */
+async function lookUpRequirement(
+  domain: string,
+  host: string,
+  port: number,
+  { policies, dns, ignoresDane = false }: MxResolver,
+): Promise<TlsRequirement | null> {
+  const policy = (await policies?.getPolicy(domain)) ?? null;
+  const mxAnswer = dns === null || ignoresDane || isAddressLiteral(domain) ? null : await dns(domain, 'MX');
+  const nextHopNames = mxAnswer && listNextHopNames(domain, mxAnswer);
+  return resolveTlsRequirement(host, nextHopNames, { port, policy, dns, ignoresDane });
+}
+
+const isAddressLiteral = (domain: string): boolean => domain.startsWith('[') || isIP(domain) !== 0;
 
 function toMxErrorResult(domain: string, error: MxError, isIncomplete: boolean): DeliveryResult {
   if (error.code === 'ENULLMX') return localResult('refused', '5.1.10', `${domain} accepts no mail`); // RFC 7505 §4.2

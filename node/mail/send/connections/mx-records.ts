@@ -8,7 +8,7 @@ import { isAllowedIpVersion, type SourceAddressOptions } from '#node/mail/smtp-c
 import { LOOP_TEXT, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
 import { NO_TLSA, NOT_IN_POLICY } from '#node/mail/smtp-client/tls/tls-failure.ts';
 import { NO_REQUIREMENT, type TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
-import { type RequirementSources, resolveTlsRequirement } from '../tls/find-tlsa.ts';
+import { listNextHopNames, type RequirementSources, resolveTlsRequirement } from '../tls/find-tlsa.ts';
 
 /** Rejects with `code` ENOTFOUND or ENODATA when there is no such record. */
 export type ResolveRecords = (domain: string, type: string) => Promise<unknown[]>;
@@ -59,10 +59,10 @@ export function createMxRecords(
 
   async function query(name: string, type: string): Promise<unknown[]> {
     if (dns === null) return resolve(name, type);
-    const { records, isSecure, owner } = await dns(name, type as 'MX' | 'A' | 'AAAA');
-    if (type === 'MX') nextHopNames = isSecure ? [...new Set([normaliseHost(name), owner])] : null;
-    if (records.length === 0) throw Object.assign(new Error(`no ${type} record`), { code: 'ENODATA' });
-    return [...records];
+    const answer = await dns(name, type as 'MX' | 'A' | 'AAAA');
+    if (type === 'MX') nextHopNames = listNextHopNames(name, answer);
+    if (answer.records.length === 0) throw Object.assign(new Error(`no ${type} record`), { code: 'ENODATA' });
+    return [...answer.records];
   }
 
   async function lookUp(name: string, type: string): Promise<unknown[]> {

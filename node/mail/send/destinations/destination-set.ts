@@ -20,6 +20,8 @@ export interface DestinationSet {
   find(key: string): Destination | null;
   /** Starts all runnable jobs and drops idle destinations. */
   pump(): void;
+  /** Replaces every destination, because the routes have changed. */
+  retireAll(): void;
   stop(timeoutMs: number): Promise<void>;
 }
 
@@ -29,11 +31,14 @@ export function createDestinationSet(
   hooks: Pick<DestinationPorts, 'canSend' | 'onReachable'>,
 ): DestinationSet {
   const destinations = new Map<string, Destination>();
+  /** Destinations of earlier routes that are finishing their last messages. */
+  const retired = new Set<Destination>();
 
   /** When connections are scarce, destinations that already have several get no more. */
   function mayOpen(open: number): boolean {
     let total = 0;
     for (const destination of destinations.values()) total += destination.openConnections;
+    for (const destination of retired) total += destination.openConnections;
     if (total < CONNECTIONS_MAX / 2) return true;
     return total < CONNECTIONS_MAX && open < FAIR_SHARE_CONNECTIONS;
   }
@@ -57,9 +62,20 @@ export function createDestinationSet(
         destination.pump();
         if (destination.isDisposable) destinations.delete(key);
       }
+      for (const destination of retired) if (destination.isDisposable) retired.delete(destination);
+    },
+    retireAll() {
+      const outdated = [...destinations.values()];
+      destinations.clear(); // First, because their waiting jobs come back for new destinations.
+      for (const destination of outdated) {
+        retired.add(destination);
+        destination.retire();
+      }
     },
     async stop(timeoutMs) {
-      await Promise.all([...destinations.values()].map((destination) => destination.stop(timeoutMs)));
+      await Promise.all(
+        [...destinations.values(), ...retired].map((destination) => destination.stop(timeoutMs)),
+      );
     },
   };
 }

@@ -1,7 +1,7 @@
 /**
  * One destination: its waiting jobs, its connections and its reachability.
  *
- * Connections are reused. An unreachable destination is suspended and all its jobs are deferred at once, so that they
+ * A connection is reused while it meets the current TLS policy. An unreachable destination is suspended and all its jobs are deferred at once, so that they
  * wait on disk and do not affect other destinations. throttle.ts limits the rate and the connections. Recipients that
  * one server defers are tried at the next immediately (RFC 5321 §5.1).
  *
@@ -52,6 +52,8 @@ export interface Job {
   onUnreachable(result: DeliveryResult, untilMs: number): void;
   /** The job was withdrawn or no other server is available. The results so far stand. */
   onWithdrawn(): void;
+  /** The routes changed before the job could run. Its remaining recipients need a new destination. */
+  onRerouted(): void;
 }
 
 export interface DestinationPorts extends LimitPorts, ConnectorPorts {
@@ -80,6 +82,11 @@ export interface Destination {
   pump(): void;
   /** Lifts the suspension, on an operator's request. */
   resume(): void;
+  /**
+   * The routes have changed. Waiting jobs are handed back, and each connection closes after the message that it is
+   * transmitting. No job may be added afterwards.
+   */
+  retire(): void;
   /** Stops starting jobs. Resolves when running deliveries have ended or were cut off after `timeoutMs`. */
   stop(timeoutMs: number): Promise<void>;
 }
@@ -99,11 +106,13 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
   let failures = 0;
   let suspended: { untilMs: number; result: DeliveryResult } | null = null;
   let stopped = false;
+  let isRetired = false;
 
   const limits = createDestinationLimits(spec, ports, () => pump());
   const connector = createConnector(spec, ports);
 
   function pump(): void {
+    if (isRetired && !stopped) for (const job of waiting.splice(0)) job.onRerouted();
     while (mayStart()) {
       const cached = idle.pop();
       if (cached) {
@@ -133,14 +142,26 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
     return index < 0 ? undefined : waiting.splice(index, 1)[0];
   }
 
-  async function runJob(job: Job, slot: Slot): ReturnType<Job['run']> {
-    if (job.sizeBytes <= LARGE_BYTES) return job.run(slot);
-    largeRunning += 1;
+  async function runJob(job: Job, slot: Slot, connected: ConnectedServer): ReturnType<Job['run']> {
+    const isLarge = job.sizeBytes > LARGE_BYTES;
+    if (isLarge) largeRunning += 1;
     try {
+      if (!slot.isFresh) {
+        if (!(await connected.meetsPolicy())) {
+          quit(connected.connection);
+          return 'reconnect';
+        }
+        // The check may have waited for DNS.
+        if (!mayTransmit(job)) return 'reconnect';
+      }
       return await job.run(slot);
     } finally {
-      largeRunning -= 1;
+      if (isLarge) largeRunning -= 1;
     }
+  }
+
+  function mayTransmit(job: Job): boolean {
+    return !stopped && !isRetired && ports.canSend() && job.mayRun();
   }
 
   function openCount(): number {
@@ -220,7 +241,7 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
       const job = mayStart(!needsRateToken) ? nextJob() : undefined;
       if (job === undefined) break;
       if (needsRateToken) limits.countMessage();
-      const result = await runJob(job, createSlot(connected, isNewConnection && isFirst, 1));
+      const result = await runJob(job, createSlot(connected, isNewConnection && isFirst, 1), connected);
       if (result === 'reconnect') waiting.unshift(job);
       if (result === 'next-server') {
         quit(connection);
@@ -258,6 +279,7 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
         const mayBeDelivered = deferrals.some(({ stage, remote }) => stage === 'data' && !remote);
         return (
           hasOtherServers &&
+          !isRetired &&
           !spec.webmail &&
           serverCount < (isSameReplyLikely || mayBeDelivered ? SERVERS_REDUCED_MAX : SERVERS_MAX)
         );
@@ -279,11 +301,11 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
       redialling -= 1;
       if (stopped) return; // The message stays queued, and its delivered recipients are journaled.
       const isStillQueued = failingOver.delete(job);
-      if (!isStillQueued || connected instanceof DialError || !ports.canSend() || !job.mayRun()) {
+      if (!isStillQueued || connected instanceof DialError || !mayTransmit(job)) {
         if (isStillQueued) job.onWithdrawn();
         outcome = 'done';
       } else {
-        const run = runJob(job, createSlot(connected, true, tried.length + 1));
+        const run = runJob(job, createSlot(connected, true, tried.length + 1), connected);
         track(run);
         outcome = await run;
         if (outcome === 'next-server') tried.push(connected.server);
@@ -304,6 +326,10 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
       connected.connection.quit();
       return;
     }
+    if (isRetired) {
+      quit(connected.connection);
+      return;
+    }
     // An idle connection would block the other domains that share a limit with this one.
     if (waiting.length === 0 && !limits.mayOpen(0)) {
       quit(connected.connection);
@@ -315,6 +341,13 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
       quit(connected.connection);
     }, IDLE_TIMEOUT_MS);
     idle.push({ server: connected, timer });
+  }
+
+  function quitIdle(): void {
+    for (const { server, timer } of idle.splice(0)) {
+      clearTimeout(timer);
+      server.connection.quit();
+    }
   }
 
   return {
@@ -343,6 +376,7 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
       return openCount();
     },
     get isDisposable() {
+      if (isRetired) return openCount() === 0 && runs.size === 0;
       const isBackoffOver = suspended === null || now() >= suspended.untilMs + FAILURE_TTL_MS;
       return waiting.length === 0 && openCount() === 0 && isBackoffOver && limits.isIdle && connector.isIdle;
     },
@@ -350,13 +384,15 @@ export function createDestination(spec: DestinationSpec, ports: DestinationPorts
     resume() {
       suspended = null;
     },
+    retire() {
+      isRetired = true;
+      quitIdle();
+      pump();
+    },
     async stop(timeoutMs) {
       stopped = true;
       waiting.length = 0; // The messages stay in the queue and are found at the next start.
-      for (const cached of idle.splice(0)) {
-        clearTimeout(cached.timer);
-        cached.server.connection.quit();
-      }
+      quitIdle();
       const timer = setTimeout(() => {
         for (const connection of live) connection.drop();
       }, timeoutMs);

@@ -13,6 +13,7 @@ import {
   type TlsRequirement,
 } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { isUsableTlsa, type Tlsa } from '#node/mail/smtp-client/tls/tlsa.ts';
+import type { SecureAnswer } from '#node/platform/fetch/port.ts';
 import type { SecureDns } from '#node/platform/fetch/secure-dns.ts';
 
 type TlsaAnswer = Pick<Tlsa, 'usage' | 'selector'> & { matchingType: number; certificate: Uint8Array };
@@ -57,6 +58,10 @@ function toTlsa(data: unknown): Tlsa {
   const { usage, selector, matchingType, certificate } = data as TlsaAnswer;
   return { usage, selector, matching: matchingType, data: certificate };
 }
+
+/** The domain and its CNAME target, which a host's certificate may name. Null if the MX records are not DNSSEC-signed. */
+export const listNextHopNames = (domain: string, { isSecure, owner }: SecureAnswer): string[] | null =>
+  isSecure ? [...new Set([domain.toLowerCase().replace(/\.$/, ''), owner])] : null;
 
 export interface RequirementSources {
   readonly port: number;

@@ -4,6 +4,7 @@
  */
 
 import type { ConnectionOptions, SecureContextOptions } from 'node:tls';
+import { isDeepStrictEqual } from 'node:util';
 import type { VerifiedTlsLevel } from '#domain/policy/facts.ts';
 import { readCaFile, TextFileError } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -11,7 +12,7 @@ import { publicTlsOptions } from '#node/platform/fetch/public-cas.ts';
 import { watchPublishedFile } from '#node/platform/files/published-file.ts';
 import { sharedCas } from '#node/platform/levels/shared-secrets.ts';
 import type { StsPolicy } from './sts-policy.ts';
-import type { Tlsa } from './tlsa.ts';
+import { formatTlsa, type Tlsa } from './tlsa.ts';
 
 /**
  * With a post-quantum key share, the ClientHello needs two TCP segments, and some firewalls then drop the connection.
@@ -50,6 +51,16 @@ export type TlsRequirement =
   | DaneRequirement;
 
 export const NO_REQUIREMENT: TlsRequirement = { kind: 'none' };
+
+/** What a connection is checked against. DNS returns records in any order, and a renewed policy has new dates. */
+function listConditions(requirement: TlsRequirement): string[] {
+  if (requirement.kind === 'none') return [];
+  if (requirement.kind === 'mta-sts') return [requirement.policy.mode, ...requirement.policy.mx.toSorted()];
+  return [requirement.host, ...requirement.names, ...requirement.records.map(formatTlsa).toSorted()];
+}
+
+export const isSameRequirement = (a: TlsRequirement, b: TlsRequirement): boolean =>
+  a.kind === b.kind && isDeepStrictEqual(listConditions(a), listConditions(b));
 
 /** How the peer's certificate was authenticated. The first two also authenticate the host name. */
 export type PeerAuthentication = 'dane' | 'mta-sts' | 'certificate';

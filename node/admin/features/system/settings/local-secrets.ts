@@ -54,9 +54,11 @@ export type LocalSecrets = ReturnType<typeof openLocalSecrets>;
 export function openLocalSecrets(settings: Settings, layout: Layout, clusterId: string) {
   const passwordFolders = [layout.routePasswords, layout.proxyPasswords, layout.scannerPasswords];
   const caFiles = [layout.sendCas, layout.fetchCas];
-  const ownFiles = listSecretUses(settings).flatMap(({ ownFile, ...use }) =>
-    ownFile === undefined ? [] : [{ ...use, ownFile }],
-  );
+  // The routes can change while this process runs.
+  const listOwnFiles = () =>
+    listSecretUses(settings).flatMap(({ ownFile, ...use }) =>
+      ownFile === undefined ? [] : [{ ...use, ownFile }],
+    );
   const toPath = (name: string): string => join(layout.root, name);
   const saved = readJsonFile(layout.secretVersions, recordSchema);
   let versions = saved?.versions ?? {};
@@ -117,7 +119,9 @@ export function openLocalSecrets(settings: Settings, layout: Layout, clusterId: 
 
   function findOwnFile(name: string) {
     // A standalone gateway keeps its own files to itself.
-    return isMember(settings) ? ownFiles.find(({ storedFile }) => storedFile === toPath(name)) : undefined;
+    return isMember(settings)
+      ? listOwnFiles().find(({ storedFile }) => storedFile === toPath(name))
+      : undefined;
   }
 
   function read(name: string): LocalSecret | null {
@@ -150,7 +154,7 @@ export function openLocalSecrets(settings: Settings, layout: Layout, clusterId: 
       if (caFiles.includes(toPath(name))) writeDurable(toPath(name), WITHDRAWN);
       add(name, readSecret('password', toPath(name)), false);
     }
-    for (const name of ownFiles.map(({ storedFile }) => toName(storedFile))) {
+    for (const name of listOwnFiles().map(({ storedFile }) => toName(storedFile))) {
       const own = findOwnFile(name);
       if (own) add(name, readSecret(own.kind, own.ownFile), true);
     }
@@ -163,7 +167,7 @@ export function openLocalSecrets(settings: Settings, layout: Layout, clusterId: 
     isKnownName,
     names: (): string[] => [
       ...listStoredNames(),
-      ...ownFiles.map(({ storedFile }) => toName(storedFile)),
+      ...listOwnFiles().map(({ storedFile }) => toName(storedFile)),
       ...Object.keys(versions),
     ],
     /** Returns null if this gateway has no version. */

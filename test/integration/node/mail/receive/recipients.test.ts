@@ -12,6 +12,7 @@ import { setTimeout } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
 import { pino } from 'pino';
 import { classifyProbeReply, createRecipientVerifier } from '#node/mail/receive/recipient-verification.ts';
+import { adoptLiveSettings } from '#node/platform/config/live-settings.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { serveValue } from '#node/platform/ipc/value-socket.ts';
 import { freePort } from '#test/support/free-port.ts';
@@ -46,6 +47,24 @@ for (const [what, reply] of Object.entries({
     assert.equal(await verifier.verify('nobody@ours.example'), 'unsure');
     assert.equal(asked(hop, 'nobody@ours.example'), 1);
   });
+
+it('asks the server of the current route, and forgets what the previous one said', async (t) => {
+  const previous = await nextHop({
+    on: (line) => (line.startsWith('RCPT') ? '550 5.1.1 User unknown' : undefined),
+  });
+  const next = await nextHop();
+  const routedTo = ({ port }: NextHop) =>
+    settingsSchema.parse({ send: { routes: [{ domain: '*', host: '127.0.0.1', port, tls: 'none' }] } });
+  const settings = routedTo(previous);
+  const verifier = createRecipientVerifier(settings, () => [], pino({ enabled: false }));
+  t.after(() => {
+    verifier.close();
+    return Promise.all([previous.close(), next.close()]);
+  });
+  assert.equal(await verifier.verify('moved@ours.example'), 'rejected');
+  adoptLiveSettings(settings, routedTo(next));
+  assert.equal(await verifier.verify('moved@ours.example'), 'accepted');
+});
 
 describe('a recipient from outside', () => {
   let mailServer: NextHop;

@@ -8,7 +8,7 @@ import { after, afterEach, before, describe, it } from 'node:test';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { createDial } from '#node/mail/send/connections/dial.ts';
 import type { StsPolicy } from '#node/mail/smtp-client/tls/sts-policy.ts';
-import { createSecureDns } from '#node/platform/fetch/secure-dns.ts';
+import { createSecureDns, type SecureDns } from '#node/platform/fetch/secure-dns.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { type Resolver, startResolver } from '#test/support/gateway/validating-resolver.ts';
@@ -32,6 +32,8 @@ let next: { key: string; cert: string };
 let resolver: Resolver;
 let hop: NextHop | null = null;
 let send: RunningSend;
+/** Stands for a zone whose TLSA records are not published yet. */
+let hidesTlsa = false;
 
 /** A domain in the zone with one mail server of its own. */
 const domain = (name: string) => [
@@ -96,15 +98,21 @@ afterEach(async () => {
   send.remove();
   await hop?.close();
   hop = null;
+  hidesTlsa = false;
 });
 
 async function sendTo(address: string, port: number, policy: StsPolicy | null = null): Promise<void> {
   const [host = '', dnsPort] = resolver.server.split(':');
+  const resolve = createSecureDns({ host, port: Number(dnsPort) });
+  const dns: SecureDns = async (name, type) => {
+    const answer = await resolve(name, type);
+    return hidesTlsa && type === 'TLSA' ? { ...answer, records: [] } : answer;
+  };
   const dial = createDial({
     resolveRecords: async () => assert.fail('asked past the resolver that validates'),
     blockLocalAddresses: false,
     policies: policy && { getPolicy: async () => policy },
-    dns: createSecureDns({ host, port: Number(dnsPort) }),
+    dns,
   });
   // The clock runs ahead while a server changes its certificate, which must not cause a report to the sender.
   send = await runningSend(
@@ -150,6 +158,26 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
     server.script = { tls: tls(own) };
     send.clock.nowMs += HOUR_MS;
     assert.equal(await proof(), 'dane');
+  });
+
+  it('shares a connection while the records stay the same, in whatever order they come', async () => {
+    const server = await toHop(`bob@rolling.${ZONE}`, { tls: tls(own) });
+    for (let count = 0; count < 5; count++) {
+      await empty(send);
+      await send.queue({ recipients: [`bob@rolling.${ZONE}`] });
+    }
+    await empty(send);
+    assert.deepEqual([server.mails.length, server.sessions], [6, 1]);
+  });
+
+  it('is not sent on a connection from before the records were published', async () => {
+    hidesTlsa = true;
+    const server = await toHop(`bob@own.${ZONE}`, { tls: tls(next) });
+    await empty(send);
+    assert.equal(server.mails.splice(0).length, 1);
+    hidesTlsa = false;
+    await send.queue({ recipients: [`bob@own.${ZONE}`] });
+    await waits(/certificate does not match the TLSA records/);
   });
 
   it('is never sent unencrypted, whether or not the records can verify a certificate', async () => {

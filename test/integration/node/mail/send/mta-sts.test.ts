@@ -176,6 +176,18 @@ describe('mail to a domain with a policy', () => {
     }
   });
 
+  it('reuses a connection only until the domain enforces a policy that it does not meet', async () => {
+    await sendTo({}, 'testing');
+    await empty(send);
+    await send.queue({ recipients: ['bob@o.example'] });
+    await empty(send);
+    assert.deepEqual([hop.mails.splice(0).length, hop.sessions], [2, 1]);
+    published = { id: 'second', mode: 'enforce' };
+    send.clock.nowMs += HOUR_MS;
+    await send.queue({ recipients: ['bob@o.example'] });
+    await waits(/offers no TLS .*MTA-STS/);
+  });
+
   it('is sent as usual in testing mode, and what would have stopped it is counted', async () => {
     await sendTo({}, 'testing');
     await empty(send);

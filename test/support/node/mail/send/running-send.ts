@@ -105,6 +105,8 @@ export function routeTo(port: number, domain = '*', tls: Route['tls'] = 'none'):
 export interface RunningSend extends SendFolder {
   clock: { nowMs: number };
   readonly settings: Settings;
+  /** Reloads the running process, as the supervisor does. */
+  changeRoutes(routes: readonly Route[]): Promise<void>;
   stop(): Promise<void>;
   start(): Promise<void>;
 }
@@ -132,8 +134,12 @@ export async function runningSend(
     running = null;
     await folder.writer.close();
   };
+  const changeRoutes = async (next: readonly Route[]): Promise<void> => {
+    await running?.reload?.({ ...settings, send: { ...settings.send, routes: [...next] } });
+    settings.send.routes = [...next];
+  };
   await begin();
-  return { ...folder, clock, settings, stop, start: begin };
+  return { ...folder, clock, settings, changeRoutes, stop, start: begin };
 }
 
 const SOON_MS = 20_000; // The timeout allows for shared machines; success takes a few milliseconds.

@@ -33,7 +33,7 @@ function queueOf(mails: Record<string, Partial<DeferredMessage>>) {
   const waiting = new Waiting(Object.entries(mails).map(([id, given]) => [id, mailOf(given)]));
   const place = { spec: { key: 'there' }, suspendedUntilMs: 0, isFull: false };
   const destinations = { find: () => place as Destination };
-  const calendar = createDueIndex({ journal: { waiting }, destinations, longestWaitMs: HOUR });
+  const calendar = createDueIndex({ journal: { waiting }, destinations, longestWaitMs: () => HOUR });
   const due = (afterMs: number): string[] => [...calendar.due(NOW + afterMs)];
   /** The number of messages examined in ten seconds of ticks. */
   const looksFrom = (afterMs: number): number => {

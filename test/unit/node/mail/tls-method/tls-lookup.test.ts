@@ -6,6 +6,7 @@ import { formatReason } from '#domain/policy/reasons.ts';
 import type { DomainTlsPorts } from '#node/mail/tls-method/domain-tls.ts';
 import { createTlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
+import { adoptLiveSettings } from '#node/platform/config/live-settings.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 
 /** Each domain's first label says what it publishes. */
@@ -38,7 +39,7 @@ function lookup(send: object = {}) {
     const { level, cause, error } = await lookUp(`bob@${domain}`, { isCloudRouted });
     return level ?? (error ? `error: ${error}` : formatReason(cause));
   };
-  return { of, asked };
+  return { of, asked, settings };
 }
 
 describe('the tls method', () => {
@@ -52,6 +53,16 @@ describe('the tls method', () => {
     for (const domain of ['testing.example', 'nothing.example', 'moved.example', '[192.0.2.1]'])
       assert.match(await of(domain), /neither DANE nor/, domain);
     assert.match(await lookup({ mtaSts: false }).of('enforce.example'), /neither DANE nor/);
+  });
+
+  it('follows changes of the routes and the excluded domains', async () => {
+    const relay = { domain: '*', host: 'relay.example', tls: 'verified' };
+    const { of, settings } = lookup({ routes: [{ ...relay, tlsMethod: true }] });
+    assert.equal(await of('partner.example'), 'listed');
+    adoptLiveSettings(settings, settingsSchema.parse({ send: { routes: [relay] } }));
+    assert.match(await of('partner.example'), /leaves through relay\.example/);
+    adoptLiveSettings(settings, settingsSchema.parse({ send: { tlsExcludedDomains: ['partner.example'] } }));
+    assert.match(await of('partner.example'), /excluded/);
   });
 
   it('tells a failed lookup from a missing policy', async () => {
