@@ -232,7 +232,7 @@ describe('the TLS certificates of a pair', () => {
   it('switch the admin UI to HTTPS, and back when they are removed', async () => {
     const port = Number(new URL(standby.webUrl).port);
     const upload = ['upload-certificate', 'web', files.path('service.pem'), files.path('service.key')];
-    assert.match(await system(standby, ...upload), /saved for all gateways.*the admin UI restarts/);
+    assert.match(await system(standby, ...upload), /saved for all gateways.* within seconds$/m);
     await eventually(async () => isService(await overHttps(port)));
     await eventually(async () => /certificate-key-exposed/.test(await alertsOn(standby))); // The key that `receive` had.
     await system(standby, 'remove-certificate', 'web', '--shared');

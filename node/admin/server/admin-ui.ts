@@ -30,7 +30,7 @@ function listFiles(root: string): Set<string> {
 export async function serveAdminUi(
   app: FastifyInstance,
   root: string,
-  { tls, hasFrames }: { readonly tls: boolean; readonly hasFrames: boolean },
+  { isTls, hasFrames }: { readonly isTls: () => boolean; readonly hasFrames: boolean },
 ): Promise<void> {
   const indexPath = join(root, INDEX_PAGE);
   const html = existsSync(indexPath) ? readFileSync(indexPath, 'utf8') : null;
@@ -39,7 +39,7 @@ export async function serveAdminUi(
     if (html === null) return reply.code(503).type('text/plain').send(NOT_BUILT_MESSAGE);
     const nonce = styleNonce();
     return reply
-      .headers(securityHeaders(tls, nonce, hasFrames))
+      .headers(securityHeaders(isTls(), nonce, hasFrames))
       .header('cache-control', 'no-store')
       .type('text/html; charset=utf-8')
       .send(html.replaceAll(NONCE_PLACEHOLDER, nonce));

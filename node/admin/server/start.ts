@@ -276,5 +276,5 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     replication.job,
   ]);
   shutdown.add(() => Promise.all([jobs.stop(), backups.stop()]));
-  return { url: server.url, deps: serverDeps, services, stop: () => shutdown.stop() };
+  return { url: server.url, deps: serverDeps, services, reload: server.reload, stop: () => shutdown.stop() };
 }

@@ -3,11 +3,15 @@
  * over a Unix socket that only the gateway's user can open.
  */
 
-import type { Server as HttpsServer } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { type CreateFastifyContextOptions, fastifyTRPCPlugin } from '@trpc/server/adapters/fastify';
-import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
+import fastify, {
+  type FastifyInstance,
+  type FastifyReply,
+  type FastifyRequest,
+  type FastifyServerOptions,
+} from 'fastify';
 import type { SessionDeps } from '#node/admin/features/access/operators/sessions.ts';
 import { SignIn } from '#node/admin/features/access/operators/sign-in.ts';
 import { getSignInPolicy } from '#node/admin/features/access/operators/sign-in-deps.ts';
@@ -39,13 +43,14 @@ import { type PublicationFinder, servePublications } from '#node/partners/key-se
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { STRICT_TLS } from '#node/pki/tls/strict-tls.ts';
+import { createSwitchableApp, listen } from '#node/pki/tls/switchable-app.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import { createDrillResponder, type DrillResponder } from '#node/platform/http/drill-responder.ts';
 import { NO_ROUTE_SCHEMAS } from '#node/platform/http/no-route-schemas.ts';
 import { securityHeaders } from '#node/platform/http/security-headers.ts';
 import { listenOnUnixSocket } from '#node/platform/ipc/unix-listener.ts';
 import { requireProxyProtocol } from '#node/platform/proxy-protocol/listener.ts';
-import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import type { ProcessContext, RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { ACCESS_RULES, adminRouter } from './admin-router.ts';
 import { serveAdminUi } from './admin-ui.ts';
 import { serveHealth } from './health.ts';
@@ -78,6 +83,8 @@ type ApiDeps = Omit<WebDeps, 'signIn'> &
 export interface WebServer {
   /** The admin UI's URL, with the port that was actually bound. */
   readonly url: string;
+  /** Switches to the certificate that the settings name. */
+  readonly reload: NonNullable<RunningProcess['reload']>;
   stop(): Promise<void>;
 }
 
@@ -101,7 +108,7 @@ const canReadMailbox = (caller: Caller | null): boolean =>
 
 /** How a request is authenticated: by session cookie, or by arriving over the socket. */
 interface RequestAuth {
-  readonly tls: boolean;
+  isTls(): boolean;
   readToken(request: FastifyRequest): string | null;
   resolveCaller(request: FastifyRequest): Promise<Caller | null>;
   setToken(reply: FastifyReply, token: string | null): void;
@@ -112,9 +119,10 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   const signIn = new SignIn(deps.signIn, deps.services.operators, ACCESS_RULES);
   const { address, port, trustedProxies } = settings.web;
   const certificate = await loadListenerCertificate(context, 'web');
-  const https = certificate.initial && { ...certificate.initial, ...STRICT_TLS };
-  const browserApp = createApp(https, trustedProxies);
-  const cookies = createCookieAuth(signIn, https !== null);
+  const tlsOptions = { ...STRICT_TLS, SNICallback: certificate.SNICallback };
+  const browserApp = createSwitchableApp(buildAppOptions(trustedProxies), tlsOptions, certificate.initial);
+  const isTls = (): boolean => browserApp.server.isTls;
+  const cookies = createCookieAuth(signIn, isTls);
   const warn = createSecurityLog(log, deps.signIn.nowMs);
   const rateLimiter = createCallLimits(
     () => getSignInPolicy(deps.signIn).callsPerMinute,
@@ -143,7 +151,7 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
       canReadMailbox(await cookies.resolveCaller(request)),
     );
   await serveAdminUi(browserApp, deps.uiRoot ?? UI_ROOT, {
-    tls: https !== null,
+    isTls,
     hasFrames: mailbox !== null,
   });
 
@@ -156,7 +164,7 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   });
   browserApp.addHook('preClose', async () => connections.closeAll());
 
-  const socketApp = createApp(null, []);
+  const socketApp = fastify(buildAppOptions([]));
   serveApi(socketApp, createSocketAuth(signIn), api, () => 0);
   await socketApp.ready();
   const socket = await listenOnUnixSocket(layout.webSocket, {
@@ -164,20 +172,25 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
     onLoss: (error) => log.error({ error: error.message }, 'socket of the command line'),
   });
 
-  certificate.onChange((renewed) =>
-    (browserApp.server as HttpsServer).setSecureContext({ ...renewed, ...STRICT_TLS }),
-  );
-  const listening = await browserApp.listen({ host: address, port });
-  const url = listening.replace('//[::1]', '//localhost').replace('//127.0.0.1', '//localhost');
-  log.info({ url }, 'management page');
-  if (https === null && !isLoopback(address)) {
+  function warnIfExposed(): void {
+    if (isTls() || isLoopback(address)) return;
     log.warn(
       { address },
       'the admin UI is exposed to the network without TLS: passwords can be read in transit',
     );
   }
+
+  certificate.onChange((next) => {
+    browserApp.server.useCertificate(next);
+    warnIfExposed();
+  });
+  const listening = await listen(browserApp, address, port);
+  const url = listening.replace('//[::1]', '//localhost').replace('//127.0.0.1', '//localhost');
+  log.info({ url }, 'management page');
+  warnIfExposed();
   return {
     url,
+    reload: certificate.reload,
     async stop() {
       certificate.stop();
       await Promise.all([browserApp.close(), socket.close()]);
@@ -186,11 +199,8 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   };
 }
 
-function createApp(
-  https: { cert: Buffer; key: Buffer } | null,
-  trustedProxies: readonly string[],
-): FastifyInstance {
-  const options = {
+function buildAppOptions(trustedProxies: readonly string[]): FastifyServerOptions {
+  return {
     bodyLimit: ANONYMOUS_BODY_BYTES_MAX, // Only the API routes accept more.
     requestTimeout: REQUEST_TIMEOUT_MS,
     trustProxy: trustedProxies.length > 0 ? [...trustedProxies] : false,
@@ -198,8 +208,6 @@ function createApp(
     schemaController: NO_ROUTE_SCHEMAS,
     routerOptions: { maxParamLength: PARAMETER_CHARS_MAX },
   };
-  // An HTTPS app's type differs only in its raw server, which this code does not use.
-  return https ? (fastify({ ...options, https }) as unknown as FastifyInstance) : fastify(options);
 }
 
 interface FailedCall {
@@ -211,7 +219,7 @@ interface FailedCall {
 function serveApi(app: FastifyInstance, auth: RequestAuth, deps: ApiDeps, rateLimiter: CallLimits): void {
   const { services, flow, signIn, log, warn } = deps;
   app.addHook('onRequest', async (_request, reply) => {
-    reply.headers(securityHeaders(auth.tls, null));
+    reply.headers(securityHeaders(auth.isTls(), null));
   });
   app.setErrorHandler((error: Error & { statusCode?: number }, request, reply) => {
     const status = error.statusCode ?? 500;
@@ -314,11 +322,11 @@ function createChangeConfirmer(
   };
 }
 
-function createCookieAuth(signIn: SignIn, tls: boolean): RequestAuth {
+function createCookieAuth(signIn: SignIn, isTls: () => boolean): RequestAuth {
   // The prefix makes browsers accept the cookie only from this host over TLS (RFC 6265bis §4.1.3.2). A trusted proxy
   // that terminates TLS says so in X-Forwarded-Proto.
   const cookieOptions = ({ protocol }: FastifyRequest) =>
-    tls || protocol === 'https'
+    isTls() || protocol === 'https'
       ? { name: '__Host-sealgate', attributes: '; Secure' }
       : { name: 'sealgate', attributes: '' };
   const readToken = (request: FastifyRequest): string | null => {
@@ -329,7 +337,7 @@ function createCookieAuth(signIn: SignIn, tls: boolean): RequestAuth {
     return null;
   };
   return {
-    tls,
+    isTls,
     readToken,
     async resolveCaller(request) {
       const token = readToken(request);
@@ -347,7 +355,7 @@ function createCookieAuth(signIn: SignIn, tls: boolean): RequestAuth {
 
 function createSocketAuth(signIn: SignIn): RequestAuth {
   return {
-    tls: false,
+    isTls: () => false,
     readToken: () => null,
     async resolveCaller({
       headers: { authorization, [SYSTEM_USER_HEADER]: user, [CODE_HEADER]: codeHeader },

@@ -6,7 +6,7 @@
  */
 
 import { dirname, join } from 'node:path';
-import { sharedCertificatePath } from '#node/pki/tls/shared-certificate-file.ts';
+import { listCertificateFiles } from '#node/pki/tls/shared-certificate-file.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -25,9 +25,7 @@ export function receivePermissions(settings: Settings, layout: Layout): string[]
       layout.publishedHead,
       settings.send.tlsCaFile, // For recipient verification against the internal mail server.
       tokenFilePath(layout.shadowSocket), // The only socket it may call, for replicating messages.
-      settings.receive.tlsCertificate,
-      settings.receive.tlsKey,
-      sharedCertificatePath(layout, 'receive'),
+      ...listCertificateFiles(settings, layout, 'receive'),
     ],
     write: [join(layout.trace, 'receive.*'), join(layout.processLocks, 'receive.*')],
     folders: [
@@ -35,13 +33,8 @@ export function receivePermissions(settings: Settings, layout: Layout): string[]
       layout.spoolReady,
       layout.spoolSpare, // Files of finished messages, kept for reuse.
       layout.queueRequests, // Only for requesting a queue flush.
-      ...(generatesOwnKey(settings) ? [layout.receiveTls] : []),
+      layout.receiveTls,
     ],
     mustExist: [layout.trace, layout.processLocks, dirname(layout.spoolPublicKey)],
   });
-}
-
-/** Whether `receive` generates its own STARTTLS key because none is configured. */
-function generatesOwnKey({ receive }: Settings): boolean {
-  return receive.tls === 'own-ca' && !(receive.tlsCertificate && receive.tlsKey);
 }

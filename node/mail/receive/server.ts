@@ -65,6 +65,8 @@ export class ReceiveServer extends SMTPServer {
   readonly #context: ReceiveContext;
   readonly #listener: ListenerSettings;
   readonly #peers: PeerCounts;
+  /** False once TLS is turned off. The context stays, for the sessions that were offered STARTTLS. */
+  #hasCertificate: boolean;
   #installedCas: object | null = null;
   readonly #isAllowed: PeerMatcher;
   readonly #isBalancer: PeerMatcher;
@@ -88,7 +90,6 @@ export class ReceiveServer extends SMTPServer {
         'WIZ',
         'SHELL',
         'KILL',
-        ...(certificate ? [] : ['STARTTLS']),
       ],
       socketTimeout: context.settings.receive.idleTimeoutMs,
       onConnect: (_session, ready) => ready(),
@@ -101,6 +102,7 @@ export class ReceiveServer extends SMTPServer {
     this.#context = context;
     this.#listener = listener;
     this.#peers = peers;
+    this.#hasCertificate = certificate !== null;
     this.#isAllowed = listener.peers.length === 0 ? () => true : createPeerMatcher(listener.peers);
     const balancers = listLoadBalancers(context.settings);
     this.#isBalancer = balancers.length === 0 ? () => false : createPeerMatcher(balancers);
@@ -113,7 +115,7 @@ export class ReceiveServer extends SMTPServer {
 
   /** smtp-server's constructor calls this, and would otherwise install its publicly known default key. */
   override updateSecureContext(): void {
-    this.secureContext = new Map();
+    this.secureContext ??= new Map();
     const { key, cert, requestCert } = this.options;
     if (!key || !cert) return;
     const createTlsContext = (certificate: Pick<SecureContextOptions, 'key' | 'cert'>): SecureContext =>
@@ -129,12 +131,17 @@ export class ReceiveServer extends SMTPServer {
     this.options.SNICallback = createSniCallback((name) => this.certificateForName(name), createTlsContext);
   }
 
-  /** Applies to new sessions. The first certificate enables STARTTLS. */
-  useCertificate({ key, cert }: ServerCertificate): void {
-    Object.assign(this.options, { key, cert });
-    this.updateSecureContext();
-    const { disabledCommands = [] } = this.options;
-    this.options.disabledCommands = disabledCommands.filter((command) => command !== 'STARTTLS');
+  /** Applies to new sessions; null turns TLS off. Throws, and keeps the previous certificate, if TLS cannot use this one. */
+  useCertificate(certificate: ServerCertificate | null): void {
+    const { key, cert } = this.options;
+    try {
+      Object.assign(this.options, certificate);
+      this.updateSecureContext();
+    } catch (error) {
+      Object.assign(this.options, { key, cert });
+      throw error;
+    }
+    this.#hasCertificate = certificate !== null;
   }
 
   override connect(socket: Socket | TLSSocket, options?: SMTPConnectionOptions | null): void {
@@ -173,7 +180,7 @@ export class ReceiveServer extends SMTPServer {
       release: () => this.#peers.add(countedPeer, -1),
     };
     this.options.socketTimeout = this.#context.settings.receive.idleTimeoutMs;
-    const listener = { ...this.#listener, offersTls: this.secureContext.has('*') };
+    const listener = { ...this.#listener, offersTls: this.#hasCertificate };
     const session = new ReceiveSession(this, socket, options, this.#context, listener, admission);
     this.connections.add(session);
     session.on('error', (error) => this._onError(error));
@@ -184,7 +191,7 @@ export class ReceiveServer extends SMTPServer {
   override _acceptSocket(socket: Socket, handshake: boolean): (() => void) | false {
     if (handshake) {
       this.#updateCertificateRequest();
-      if (this.#checkPeer(peerAddress(socket)) !== null) {
+      if (!this.#hasCertificate || this.#checkPeer(peerAddress(socket)) !== null) {
         socket.on('error', () => {}).destroy();
         return false;
       }

@@ -334,6 +334,12 @@ export class ReceiveSession extends SMTPConnection {
     return this.#isProxy(rule) ? [...offered, `XCLIENT ${XCLIENT_ATTRIBUTES.join(' ')}`] : offered;
   }
 
+  /** The server's certificate may come or go during a session, which keeps the offer that it began with. */
+  override _isSupported(command: string): boolean {
+    if (command === 'STARTTLS' && !this.#listener.offersTls) return false;
+    return super._isSupported(command);
+  }
+
   override handler_STARTTLS(command: Buffer, callback: Done): void {
     this.#helo = '';
     if (this._socket.readableEnded) {

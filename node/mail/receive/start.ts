@@ -108,8 +108,8 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     (listener) => new ReceiveServer(listener, certificate.initial, context, peers),
   );
   for (const server of servers) server.certificateForName = certificate.selectForName;
-  certificate.onChange((renewed) => {
-    for (const server of servers) server.useCertificate(renewed);
+  certificate.onChange((next) => {
+    for (const server of servers) server.useCertificate(next);
   });
   // Other gateways are found within seconds of starting. It is better to listen later than to defer the first messages.
   await waitUntil(REPLICA_WAIT_MS, () => replicator.isReady());
@@ -143,7 +143,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     await waitUntil(STOP_LINGER_MS, () => sessions.every((session) => session._socket.destroyed));
     for (const session of sessions) session._socket.destroy();
   });
-  return shutdown;
+  return { stop: () => shutdown.stop(), reload: certificate.reload };
 };
 
 /** Writes `receive.state.json` in the trace folder, for the health page. Under the permission model, the folder already exists. */

@@ -5,9 +5,9 @@
  * CRLs, CA certificates, OCSP, HKP and ACME challenges.
  */
 
-import type { Server as HttpsServer } from 'node:https';
-import type { FastifyInstance } from 'fastify';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
+import type { ListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { listen, type SwitchableApp } from '#node/pki/tls/switchable-app.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { DrillResponder } from '#node/platform/http/drill-responder.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -31,16 +31,19 @@ const BODY_BYTES_MAX = 64 * 1024; // Ample for a search form or an OCSP request.
 const REQUEST_TIMEOUT_MS = 15_000; // Requests are small, so no legitimate client needs longer.
 const PARAMETER_CHARS_MAX = 253; // The length of a domain name.
 
-/** Creates a listener with the common limits, headers and error responses. `isTls`: clients use TLS, to us or to a proxy. */
+type ListenerTls = Pick<ListenerCertificate, 'initial' | 'SNICallback'>;
+
+/** Creates a listener with the common limits, headers and error responses. */
 function createHttpApp(
   { settings, drill, log }: ServerDeps,
-  isTls: boolean,
-  certificate: ServerCertificate | null,
-): FastifyInstance {
+  isBehindTls: boolean,
+  tls?: ListenerTls,
+): SwitchableApp {
   const app = createPublicApp({
     drill,
-    certificate,
-    isTls,
+    certificate: tls?.initial ?? null,
+    SNICallback: tls?.SNICallback,
+    isBehindTls,
     proxy: settings,
     log,
     connections: { total: 500, perNetwork: 50 },
@@ -71,36 +74,32 @@ export interface RunningServer {
   readonly url: string;
   /** Null if there is no separate plain HTTP port. */
   readonly plainUrl: string | null;
-  /** Only for a server that was started with a certificate. */
-  renew(certificate: ServerCertificate): void;
+  useCertificate(certificate: ServerCertificate | null): void;
   stop(): Promise<void>;
 }
 
 /** Without a certificate it serves plain HTTP, for use behind a proxy. */
-export async function startServer(
-  deps: ServerDeps,
-  certificate: ServerCertificate | null = null,
-): Promise<RunningServer> {
+export async function startServer(deps: ServerDeps, tls?: ListenerTls): Promise<RunningServer> {
   const { address: host, port, httpPort, behindTls } = deps.settings;
   const loadCas = createCaCache(deps.keys);
   const publications: PublicationFinder = async (path) => findPublication(await loadCas(), path);
 
-  const app = createHttpApp(deps, certificate !== null || behindTls, certificate);
+  const app = createHttpApp(deps, behindTls, tls);
   serveWkd(app, deps);
   serveDomainKey(app, deps);
   servePage(app, deps, loadCas);
-  const plain = httpPort === undefined ? null : createHttpApp(deps, false, null);
+  const plain = httpPort === undefined ? null : createHttpApp(deps, false);
   if (plain) serveChallenges(plain, deps.findChallenge);
   for (const listener of plain === null ? [app] : [app, plain]) {
     serveHkp(listener, deps);
     serveOcsp(listener, deps);
     servePublications(listener, '/*', publications);
   }
-  const url = await app.listen({ host, port });
+  const url = await listen(app, host, port);
   return {
     url,
-    plainUrl: plain && (await plain.listen({ host, port: httpPort ?? 0 })),
-    renew: (renewed) => (app.server as HttpsServer).setSecureContext(renewed),
+    plainUrl: plain && (await listen(plain, host, httpPort ?? 0)),
+    useCertificate: (certificate) => app.server.useCertificate(certificate),
     async stop() {
       await Promise.all([app.close(), plain?.close()]);
     },

@@ -42,25 +42,26 @@ export const start: StartProcess = async (context) => {
         log.warn({ error: error.message }, 'OCSP request failed'),
       ),
     },
-    certificate.initial,
+    certificate,
   );
   let secureContext = certificate.initial && createTlsContext(certificate.initial);
-  const search = createDirectorySearch({ keys, lookUp }, secureContext !== null);
+  const search = createDirectorySearch({ keys, lookUp }, () => secureContext !== null);
   const ldapOptions = { address, port: ldapPort, tlsPort: ldapsPort, proxyProtocol };
   const ldapServer = await startLdap(
     ldapOptions,
-    { search, secureContext: () => secureContext, SNICallback: certificate.initial?.SNICallback },
+    { search, secureContext: () => secureContext, SNICallback: certificate.SNICallback },
     log,
   );
-  certificate.onChange((renewed) => {
-    secureContext = createTlsContext(renewed);
-    server.renew(renewed);
+  certificate.onChange((next) => {
+    secureContext = next && createTlsContext(next);
+    server.useCertificate(next);
   });
   log.info(
     { url: server.url, http: server.plainUrl, ldap: ldapServer.port, ldaps: ldapServer.tlsPort },
     'key server',
   );
   return {
+    reload: certificate.reload,
     async stop() {
       certificate.stop();
       await Promise.all([server.stop(), ldapServer.stop()]);

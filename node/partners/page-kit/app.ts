@@ -1,9 +1,11 @@
 /** The HTTP server of a public site: TLS, connection limits, security headers and static files. */
 
 import { readFileSync } from 'node:fs';
-import fastify, { type FastifyInstance, type FastifyServerOptions } from 'fastify';
+import type { FastifyInstance, FastifyServerOptions } from 'fastify';
 import { contrastColour } from '#domain/kernel/colour.ts';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
+import type { SniCallback } from '#node/pki/tls/listener-certificate.ts';
+import { createSwitchableApp, type KeyPair, type SwitchableApp } from '#node/pki/tls/switchable-app.ts';
 import type { DrillResponder } from '#node/platform/http/drill-responder.ts';
 import { NO_ROUTE_SCHEMAS } from '#node/platform/http/no-route-schemas.ts';
 import { securityHeaders } from '#node/platform/http/security-headers.ts';
@@ -21,9 +23,10 @@ export interface PublicAppOptions {
   /** For a site that the failover drill tests. */
   readonly drill?: DrillResponder | undefined;
   /** Null for plain HTTP. */
-  readonly certificate: { readonly cert: string | Buffer; readonly key: string | Buffer } | null;
-  /** Clients use TLS, either to this server or to a proxy in front of it. */
-  readonly isTls: boolean;
+  readonly certificate: KeyPair | null;
+  readonly SNICallback?: SniCallback | undefined;
+  /** A proxy in front of this listener terminates TLS. */
+  readonly isBehindTls: boolean;
   readonly proxy: {
     readonly behindTls: boolean;
     readonly trustedProxies: readonly string[];
@@ -35,22 +38,19 @@ export interface PublicAppOptions {
   readonly limits: Pick<FastifyServerOptions, 'bodyLimit' | 'requestTimeout' | 'routerOptions'>;
 }
 
-export function createPublicApp(site: PublicAppOptions): FastifyInstance {
-  const { certificate, isTls, proxy, connections, limits } = site;
+export function createPublicApp(site: PublicAppOptions): SwitchableApp {
+  const { certificate, SNICallback, isBehindTls, proxy, connections, limits } = site;
   const hasProxies = proxy.trustedProxies.length > 0;
   const trustProxy = hasProxies && [...proxy.trustedProxies];
   const options = { ...limits, trustProxy, forceCloseConnections: true, schemaController: NO_ROUTE_SCHEMAS };
-  const https = certificate && { ...certificate, minVersion: 'TLSv1.2' as const };
-  // The type of an HTTPS app differs only in its raw server.
-  const app = (https ? fastify({ ...options, https }) : fastify(options)) as unknown as FastifyInstance;
+  const app = createSwitchableApp(options, { minVersion: 'TLSv1.2', SNICallback }, certificate);
   const perNetwork = proxy.behindTls || hasProxies ? Infinity : connections.perNetwork;
   const openConnections = new OpenConnections({ ...connections, perNetwork });
   openConnections.attachTo(app.server);
   requireProxyProtocol(app.server, proxy.proxyProtocol, site.log);
   app.addHook('preClose', async () => openConnections.closeAll());
-  const headers = { ...securityHeaders(isTls, null), 'cache-control': 'no-store' };
   app.addHook('onRequest', async (_request, reply) => {
-    reply.headers(headers);
+    reply.headers(securityHeaders(app.server.isTls || isBehindTls, null)).header('cache-control', 'no-store');
   });
   app.get('/healthz', (request, reply) => {
     const { status = 200, headers = {} } = site.drill?.(request.headers) ?? {};

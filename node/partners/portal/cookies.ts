@@ -8,6 +8,7 @@
 
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { isLanguage, type Language } from '#domain/kernel/language.ts';
+import { derived } from '#node/platform/runtime/derived.ts';
 import { createCookieWriter, getCookie, parseCookies } from '../page-kit/http.ts';
 
 const LANGUAGE_COOKIE = 'sealgate-portal-language';
@@ -28,18 +29,20 @@ export interface Cookies {
   setLanguage(reply: FastifyReply, language: Language): void;
 }
 
-export function createCookies(isTls: boolean): Cookies {
-  const { hostPrefix, setForSession, setForYear, remove } = createCookieWriter(isTls);
-  const prefix = `${hostPrefix}sealgate-portal-`;
+export function createCookies(isTls: () => boolean): Cookies {
+  const getWriter = derived(isTls, createCookieWriter);
+  const getPrefix = (): string => `${getWriter().hostPrefix}sealgate-portal-`;
   const sessionCookies = (request: FastifyRequest): [string, string][] =>
     parseCookies(request).filter(
-      ([key]) => key.startsWith(prefix) && MESSAGE_KEY.test(key.slice(prefix.length)),
+      ([key]) => key.startsWith(getPrefix()) && MESSAGE_KEY.test(key.slice(getPrefix().length)),
     );
   return {
     getSession(request, messageKey) {
       const sessions = sessionCookies(request);
       const cookie =
-        messageKey === null ? sessions.at(-1) : sessions.find(([key]) => key === `${prefix}${messageKey}`);
+        messageKey === null
+          ? sessions.at(-1)
+          : sessions.find(([key]) => key === `${getPrefix()}${messageKey}`);
       return cookie?.[1] ?? null;
     },
     listSessions: (request) =>
@@ -47,21 +50,21 @@ export function createCookies(isTls: boolean): Cookies {
         .map(([, session]) => session)
         .reverse(),
     setSession(reply, messageKey, session) {
-      const name = `${prefix}${messageKey}`;
-      if (session === null) remove(reply, name);
-      else setForSession(reply, name, session);
+      const name = `${getPrefix()}${messageKey}`;
+      if (session === null) getWriter().remove(reply, name);
+      else getWriter().setForSession(reply, name, session);
     },
     evictOldSessions(request, reply, session) {
       let chars = session.length;
       for (const [name, value] of sessionCookies(request).reverse()) {
         chars += name.length + value.length;
-        if (chars > COOKIES_CHARS_MAX) remove(reply, name);
+        if (chars > COOKIES_CHARS_MAX) getWriter().remove(reply, name);
       }
     },
     getLanguage(request) {
       const value = getCookie(request, LANGUAGE_COOKIE);
       return isLanguage(value) ? value : null;
     },
-    setLanguage: (reply, language) => setForYear(reply, LANGUAGE_COOKIE, language),
+    setLanguage: (reply, language) => getWriter().setForYear(reply, LANGUAGE_COOKIE, language),
   };
 }

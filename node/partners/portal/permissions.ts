@@ -5,7 +5,7 @@
 
 import { dirname, join } from 'node:path';
 import { hostCertificatesPath } from '#node/pki/tls/host-certificates.ts';
-import { sharedCertificatePath } from '#node/pki/tls/shared-certificate-file.ts';
+import { listCertificateFiles } from '#node/pki/tls/shared-certificate-file.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -16,9 +16,7 @@ export function portalPermissions(settings: Settings, layout: Layout): string[] 
     read: [
       layout.spoolPublicKey,
       tokenFilePath(layout.portalSocket),
-      settings.portal?.tlsCertificate,
-      settings.portal?.tlsKey,
-      sharedCertificatePath(layout, 'portal'),
+      ...listCertificateFiles(settings, layout, 'portal'),
       hostCertificatesPath(layout, 'portal'),
     ],
     write: [join(layout.processLocks, 'portal.*')],

@@ -6,9 +6,10 @@
  * Metadata, the SameSite cookie and the form token. The mail add-in is under `add-in/`.
  */
 
-import type { Server as HttpsServer } from 'node:https';
 import type { FastifyInstance } from 'fastify';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
+import type { ListenerCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { listen } from '#node/pki/tls/switchable-app.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { ADD_IN_API_PREFIX, serveAddInApi } from '../add-in/serve-api.ts';
 import { serveAddInFiles } from '../add-in/serve-files.ts';
@@ -27,15 +28,19 @@ const LINK_CHARS_MAX = 3000;
 /** Without a certificate it serves plain HTTP. */
 export async function startPortalServer(
   deps: PortalDeps,
-  certificate: ServerCertificate | null = null,
-): Promise<{ url: string; useCertificate(renewed: ServerCertificate): void; stop(): Promise<void> }> {
+  tls?: Pick<ListenerCertificate, 'initial' | 'SNICallback'>,
+): Promise<{
+  url: string;
+  useCertificate(certificate: ServerCertificate | null): void;
+  stop(): Promise<void>;
+}> {
   const { settings, log } = deps;
   const { address, port } = settings;
-  const isTls = certificate !== null || settings.behindTls;
   const app = createPublicApp({
     drill: deps.drill,
-    certificate,
-    isTls,
+    certificate: tls?.initial ?? null,
+    SNICallback: tls?.SNICallback,
+    isBehindTls: settings.behindTls,
     proxy: settings,
     log,
     connections: BROWSER_CONNECTIONS,
@@ -47,7 +52,7 @@ export async function startPortalServer(
   });
   installRequestHooks(app, log);
   serveAssets(app);
-  const portal: Portal = { ...deps, cookies: createCookies(isTls) };
+  const portal: Portal = { ...deps, cookies: createCookies(() => app.server.isTls || settings.behindTls) };
   serveLinks(app, portal);
   serveReplies(app, portal);
   if (deps.addIn) {
@@ -58,10 +63,10 @@ export async function startPortalServer(
   app.setNotFoundHandler((request, reply) =>
     sendPage(reply, 404, outcomePage(unbrandedPageContext(portal, request), 'unknown')),
   );
-  const url = await app.listen({ host: address, port });
+  const url = await listen(app, address, port);
   return {
     url,
-    useCertificate: (renewed) => (app.server as HttpsServer).setSecureContext(renewed),
+    useCertificate: (certificate) => app.server.useCertificate(certificate),
     stop: () => app.close(),
   };
 }

@@ -41,10 +41,11 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     log,
   };
   const certificate = await loadListenerCertificate({ settings, layout, log }, 'portal');
-  const server = await startPortalServer(deps, certificate.initial);
+  const server = await startPortalServer(deps, certificate);
   certificate.onChange(server.useCertificate);
   log.info({ url: server.url }, 'portal');
   return {
+    reload: certificate.reload,
     async stop() {
       certificate.stop();
       await server.stop();

@@ -168,9 +168,11 @@ export const start: StartProcess = async (processContext) => {
     },
     sessions.isIdle,
   );
-  certificate.onChange((renewed) => {
-    currentCertificate = renewed;
-    frontEnd.restart().catch(() => {}); // It is logged.
+  certificate.onChange((next) => {
+    currentCertificate = next;
+    const restarted = frontEnd.restart();
+    restarted.catch(() => {}); // It is logged, and only a reload waits for it.
+    return restarted;
   });
   hosts.onChange(frontEnd.restart);
 
@@ -192,6 +194,7 @@ export const start: StartProcess = async (processContext) => {
     console.log('To get a new token, run on this machine: sealgate webmail token');
   }
   return {
+    reload: certificate.reload,
     async stop() {
       certificate.stop();
       frontEnd.stop();

@@ -1,5 +1,5 @@
 /**
- * A listener's certificates, all reloaded when they are renewed. In order of precedence: this gateway's PEM files, the
+ * A listener's certificates, all reloaded when they are renewed or the settings change. In order of precedence: this gateway's PEM files, the
  * certificate that all gateways share, and one from our own CA.
  *
  * A client gets the first that covers the requested name (SNI), otherwise the first. On the portal, a certificate for a
@@ -19,7 +19,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { type ServerCertificate, watchCertificate } from './certificate-folder.ts';
 import { certificatesByHost, hostCertificatesPath, parseHostCertificates } from './host-certificates.ts';
-import { isSharedCertificateServer, sharedCertificatePath } from './shared-certificate-file.ts';
+import { sharedCertificatePath } from './shared-certificate-file.ts';
 import { STRICT_TLS } from './strict-tls.ts';
 
 /** Returns null for a name that gets the default certificate. */
@@ -30,19 +30,28 @@ export type SniCallback = (
 ) => void;
 
 export interface ListenerCertificate {
-  /** The options of a TLS server. Null for a listener without TLS. */
-  readonly initial: (ServerCertificate & { readonly SNICallback: SniCallback }) | null;
+  /** The default certificate at the start. Null for a listener without TLS. */
+  readonly initial: ServerCertificate | null;
   readonly selectForName: CertificateForName;
-  /** Reports each new default certificate. */
-  onChange(listener: (certificate: ServerCertificate) => void): void;
+  readonly SNICallback: SniCallback;
+  /** Reports each new default certificate, or null if TLS is turned off. The listener throws if it cannot use it. */
+  onChange(listener: CertificateListener): void;
+  /** Resolves once the server presents the certificate that these settings name. Rejects like `loadListenerCertificate`. */
+  reload(settings: Settings): Promise<void>;
   stop(): void;
 }
+
+type CertificateListener = (certificate: ServerCertificate | null) => unknown;
+
+/** In order of precedence. */
+type Sources = Readonly<Record<'files' | 'shared' | 'ownCa', ServerCertificate | null>>;
 
 type TlsSection = Parameters<typeof loadConfiguredCertificate>[1];
 
 const POLL_MS = 3000; // An operator who uploads a certificate checks at once whether it is served.
 const FIRST_POLL_MS = 100;
 const NOTICE_AFTER_MS = 30_000; // The first start has created the CA by then.
+const ISSUE_TIMEOUT_MS = 90_000; // It takes seconds. After two idle minutes, the supervisor would not know the cause.
 
 /** `createTlsContext` must apply the server's other TLS options too. */
 export function createSniCallback(
@@ -68,21 +77,49 @@ export async function loadListenerCertificate(
   section: TlsSection,
   pollMs: number = POLL_MS,
 ): Promise<ListenerCertificate> {
-  const sources: Record<'files' | 'shared' | 'ownCa', ServerCertificate | null> = {
-    files: loadConfiguredCertificate(settings, section),
-    shared: null,
-    ownCa: null,
-  };
-  const availableCertificates = (): ServerCertificate[] =>
-    Object.values(sources).filter((item) => item !== null);
-  let listener: (certificate: ServerCertificate) => void = () => {};
+  let currentSettings = { ...settings, [section]: { ...settings[section] } }; // A reload changes `settings` in place.
+  let sources: Sources = { files: loadConfiguredCertificate(settings, section), shared: null, ownCa: null };
+  let inUse = sources.files;
+  let listener: CertificateListener = () => {};
+  /** The listener's result for the certificate in use. */
+  let switched: unknown;
+  let stopWatchingOwnCa: (() => void) | null = null;
+  const availableCertificates = (from = sources): ServerCertificate[] =>
+    Object.values(from).filter((item) => item !== null);
 
-  function update(source: keyof typeof sources, found: ServerCertificate | null): void {
-    if (found === sources[source]) return;
-    const next = Object.values({ ...sources, [source]: found }).find((item) => item !== null);
-    if (next && next !== availableCertificates()[0]) listener(next);
-    sources[source] = found;
-    if (found) log.info({ source }, 'a new certificate is in use');
+  /** Throws, and changes nothing, if the server cannot use the new default certificate. */
+  function update(found: Partial<Sources>, nextSettings = currentSettings): void {
+    const nextSources = { ...sources, ...found };
+    // TLS stays on, with the previous certificate, until the built-in CA has issued one.
+    const [next = findOwnCaFolder(nextSettings, layout, section) ? inUse : null] =
+      availableCertificates(nextSources);
+    if (next !== inUse) {
+      switched = listener(next);
+      log.info({}, next ? 'a new certificate is in use' : 'there is no certificate; TLS is off');
+    }
+    inUse = next;
+    sources = nextSources;
+    currentSettings = nextSettings;
+  }
+
+  /** Resolves once there is a certificate. `receive` does not wait, and accepts mail without STARTTLS meanwhile. */
+  async function followOwnCa(timeoutMs: number): Promise<void> {
+    const folder = findOwnCaFolder(currentSettings, layout, section);
+    if (folder === null) {
+      stopWatchingOwnCa?.();
+      stopWatchingOwnCa = null;
+      return;
+    }
+    stopWatchingOwnCa ??= watchCertificate(folder, log, (ownCa) => update({ ownCa }));
+    const notice = setTimeout(
+      () => log.warn({}, 'waiting for a certificate from the built-in CA'),
+      NOTICE_AFTER_MS,
+    );
+    const deadlineMs = performance.now() + timeoutMs;
+    const isWaiting = (): boolean => section !== 'receive' && availableCertificates().length === 0;
+    while (isWaiting() && performance.now() < deadlineMs) await sleep(FIRST_POLL_MS);
+    clearTimeout(notice);
+    if (isWaiting()) throw new SettingsError(`${section}.tls: the built-in CA has not issued a certificate`);
   }
 
   const stopFunctions: (() => void)[] = [];
@@ -96,33 +133,19 @@ export async function loadListenerCertificate(
     stopFunctions.push(poll(pollMs, async () => load(), onError));
   }
 
-  if (sources.files)
-    watch(() => update('files', loadConfiguredCertificate(settings, section, sources.files ?? undefined)));
-  if (isSharedCertificateServer(section))
-    watch(() =>
-      update('shared', readSharedCertificate(sharedCertificatePath(layout, section), sources.shared)),
-    );
+  const loadFiles = (from: Settings): ServerCertificate | null =>
+    loadConfiguredCertificate(from, section, sources.files ?? undefined);
+  const loadShared = (): ServerCertificate | null =>
+    readSharedCertificate(sharedCertificatePath(layout, section), sources.shared);
+  watch(() => update({ files: loadFiles(currentSettings) }));
+  watch(() => update({ shared: loadShared() }));
   let hosts = { text: null as string | null, byName: certificatesByHost([]) };
   if (section === 'portal')
     watch(() => {
       const text = readTextIfExists(hostCertificatesPath(layout, section));
       if (text !== hosts.text) hosts = { text, byName: certificatesByHost(parseHostCertificates(text)) };
     });
-  if (
-    !sources.files &&
-    section !== 'portal' &&
-    section !== 'webmail' &&
-    settings[section]?.tls === 'own-ca'
-  ) {
-    stopFunctions.push(watchCertificate(layout[`${section}Tls`], log, (own) => update('ownCa', own)));
-    const notice = setTimeout(
-      () => log.warn({}, 'waiting for a certificate from the built-in CA'),
-      NOTICE_AFTER_MS,
-    );
-    // `receive` does not wait. It accepts mail without STARTTLS meanwhile.
-    while (section !== 'receive' && availableCertificates().length === 0) await sleep(FIRST_POLL_MS);
-    clearTimeout(notice);
-  }
+  await followOwnCa(Number.POSITIVE_INFINITY);
 
   const selectForName: CertificateForName = (name) => {
     const hostCertificate = hosts.byName.get(name.toLowerCase());
@@ -131,23 +154,42 @@ export async function loadListenerCertificate(
     const found = certificates.length > 1 ? certificates.find((item) => coversHost(item, name)) : undefined;
     return found && found !== certificates[0] ? found : null;
   };
-  const [first] = availableCertificates();
+  const initial = inUse;
   const options = section === 'web' ? STRICT_TLS : ({ minVersion: 'TLSv1.2' } as const);
   const SNICallback = createSniCallback(selectForName, (item) =>
     createSecureContext({ ...item, ...options }),
   );
   return {
-    initial: first ? { ...first, SNICallback } : null,
+    initial,
     selectForName,
+    SNICallback,
     onChange(newListener) {
       listener = newListener;
-      const [current] = availableCertificates();
-      if (current && current !== first) listener(current); // It arrived while the server was starting.
+      if (inUse !== initial) listener(inUse); // It changed while the server was starting.
+    },
+    async reload(next) {
+      const ownCa = findOwnCaFolder(next, layout, section) ? sources.ownCa : null;
+      const files = isSameFiles(next, currentSettings, section) ? sources.files : loadFiles(next);
+      switched = undefined;
+      update({ files, ownCa }, next);
+      await Promise.all([switched, followOwnCa(ISSUE_TIMEOUT_MS)]);
     },
     stop() {
       for (const stop of stopFunctions) stop();
+      stopWatchingOwnCa?.();
     },
   };
+}
+
+/** A bad renewal of unchanged files must not fail a change of other settings. */
+const isSameFiles = (a: Settings, b: Settings, section: TlsSection): boolean =>
+  a[section]?.tlsCertificate === b[section]?.tlsCertificate && a[section]?.tlsKey === b[section]?.tlsKey;
+
+/** Null unless the server is to get its certificate from the built-in CA. */
+function findOwnCaFolder(settings: Settings, layout: Layout, section: TlsSection): string | null {
+  if (section === 'portal' || section === 'webmail') return null;
+  const { tls, tlsCertificate } = settings[section] ?? {};
+  return tls === 'own-ca' && !tlsCertificate ? layout[`${section}Tls`] : null;
 }
 
 const parsedCertificates = new WeakMap<ServerCertificate, X509Certificate>();

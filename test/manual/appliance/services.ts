@@ -234,13 +234,12 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
   });
 
   it('present an uploaded certificate, which no other server can read', async () => {
-    const web = gateway.pidOf('sealgate-web');
-    const output = run(
+    const listPids = () => ['sealgate-web', 'sealgate-receive'].map((unit) => gateway.pidOf(unit));
+    const pids = listPids();
+    run(
       `cd /root; ${NEW_CERTIFICATE('uploaded')}; sealgate system upload receive uploaded.pem uploaded.key ${REASON}`,
     );
-    // `web` restarts only after it has answered.
-    if (output.includes('the admin UI restarts'))
-      await gateway.says('systemctl show -P MainPID sealgate-web', new RegExp(`^(?!${web}$)[1-9]`, 'm'));
+    assert.deepEqual(listPids(), pids);
     await gateway.says('openssl s_client -starttls smtp -connect 127.0.0.1:25 </dev/null', /CN ?= ?uploaded/);
     await gateway.ready();
     assert.match(as('portal', 'cat /var/lib/sealgate/tls/receive/receive.pem'), /denied/);

@@ -156,7 +156,7 @@ describe('the certificate of a web server', () => {
     const use = (server: string) =>
       gateway.admin.mutate('serverCertificates.useOwnAuthority', { server, reason: 'test' });
     await assert.rejects(use('portal'), /do not trust your own CA/);
-    assert.deepEqual(await use('web'), { restarts: true });
+    assert.deepEqual(await use('web'), { restarts: false });
     await when(
       async () =>
         /Sealgate/.test((await shown(ports.web))?.issuer ?? '') && (await rowOf('web'))?.source === 'own-ca',

@@ -26,8 +26,8 @@ export interface SearchResult {
 
 export type Search = (request: SearchRequest, client: string) => Promise<SearchResult>;
 
-/** `tls`: StartTLS is available. */
-export function createDirectorySearch({ keys, lookUp }: KeySource, tls: boolean): Search {
+/** `hasTls`: StartTLS is available. */
+export function createDirectorySearch({ keys, lookUp }: KeySource, hasTls: () => boolean): Search {
   const find = async (client: string, query: Query, parent: string): Promise<LookupResult<Entry>> =>
     lookUp(client, async () => {
       if ('id' in query) {
@@ -42,7 +42,7 @@ export function createDirectorySearch({ keys, lookUp }: KeySource, tls: boolean)
     const rdn = parseFirstRdn(base);
     const baseQuery = rdn && parseQuery(rdn.type, rdn.value); // The base is the entry of a user or key.
     if (scope === 'base' && !baseQuery) {
-      const entry = rdn === null ? rootEntry(tls) : serverEntry(base, rdn);
+      const entry = rdn === null ? rootEntry(hasTls()) : serverEntry(base, rdn);
       return succeeded(matchesFilter(entry, filter) ? [selectAttributes(entry, attributes, typesOnly)] : []);
     }
     // An entry has no children.

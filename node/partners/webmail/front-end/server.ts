@@ -100,7 +100,8 @@ export async function startFrontEnd(config: FrontEndConfig, parent: FrontEndPare
   const isTls = certificate !== null || config.behindTls;
   const app = createPublicApp({
     certificate,
-    isTls,
+    SNICallback: certificate?.SNICallback,
+    isBehindTls: config.behindTls,
     proxy: config,
     log,
     connections: BROWSER_CONNECTIONS,

@@ -1,15 +1,16 @@
 /**
  * Installs a server certificate. Certificate and key share one file, which is replaced atomically and reloaded by the
- * server within seconds. Only the first installation changes `sealgate.yaml` and restarts processes.
+ * server within seconds. Only the first installation changes `sealgate.yaml`.
  *
  * Errors: AdminRefusal; the server then keeps its previous certificate.
  */
 import { existsSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
 import { withOwnEdit } from '#node/admin/features/system/settings/file-edits.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { createSupervisorClient, type RestartResponse } from '#node/host/supervisor/supervisor-client.ts';
+import { managedFilePaths } from '#node/pki/tls/shared-certificate-file.ts';
 import { draftSettings, writeSettings } from '#node/platform/config/edit-settings.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -18,18 +19,12 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { InstallResult, ServerName } from './server-certificates-types.ts';
 import { type ServerIdentity, sha256Fingerprint } from './uploaded-files.ts';
 
-/** The second path applies if each server runs as its own user, which must not read the others' keys. */
-const managedFilePaths = ({ serverCertificates }: Layout, server: ServerName): [string, string] => [
-  join(serverCertificates, `${server}.pem`),
-  join(serverCertificates, server, `${server}.pem`),
-];
-
 export const usesManagedFile = (settings: Settings, layout: Layout, server: ServerName): boolean =>
   managedFilePaths(layout, server).includes(settings[server]?.tlsCertificate ?? '');
 
 type SettingValues = Readonly<Record<string, string | undefined>>;
 
-/** `record` is called once the change is final, because this process may be restarted a moment later. */
+/** `record` is called once the change is final, because other edits of the file may restart this process a moment later. */
 async function changeSettings(
   { settings, layout }: RecordDeps,
   server: ServerName,
@@ -98,7 +93,7 @@ export const removeOwnCertificate = (
   actor: Actor,
 ): Promise<InstallResult> =>
   changeSettings(deps, server, { tlsCertificate: undefined, tlsKey: undefined }, () => {
-    // `web` restarts last, and needs its file if the previous settings have to be restored.
+    // If `web` is about to restart, it needs its file in case the previous settings have to be restored.
     if (server !== 'web')
       for (const file of managedFilePaths(deps.layout, server)) rmSync(file, { force: true });
     return recordAction(deps, { type: 'ServerCertificateRemoved', server }, actor);

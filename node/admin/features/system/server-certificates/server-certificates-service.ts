@@ -20,11 +20,7 @@ import {
   type WithOptionalTime,
 } from '#node/admin/server/api/service-deps.ts';
 import { certificatePath, parsePemCertificates } from '#node/pki/tls/certificate-folder.ts';
-import {
-  hasOwnCertificate,
-  type SharedCertificateServer,
-  usesTls,
-} from '#node/pki/tls/shared-certificate-file.ts';
+import type { SharedCertificateServer } from '#node/pki/tls/shared-certificate-file.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
@@ -296,15 +292,15 @@ export function serverCertificatesService(
           ? { ...installed, mayShare: true }
           : installed;
       }
-      const restarts = requireSharingServer(deps, server) === 'web' && !usesTls(settings, layout, 'web');
+      const sharingServer = requireSharingServer(deps, server);
       const certificate = await keys.seal(identity, 'uploaded').catch(throwRefusal);
-      // Query the gateways first, because this process may be restarted once the certificate is recorded.
-      const gateways = toGatewayStates(await loadReports(), requireSharingServer(deps, server), {
+      // Query the gateways first, so that a failure does not hide that the certificate was recorded.
+      const gateways = toGatewayStates(await loadReports(), sharingServer, {
         ...certificate,
         names,
       });
       await executeCommand({ type: 'Upload', server, certificate }, actor);
-      return { restarts, gateways };
+      return { restarts: false, gateways };
     },
     async useOwnAuthority({ server }: { server: ServerName }, actor: Actor): Promise<InstallResult> {
       requireServer(server);
@@ -381,7 +377,7 @@ export function serverCertificatesService(
         );
       if (shared) {
         await executeCommand({ type: 'Remove', server }, actor);
-        return { restarts: server === 'web' && certificate !== null && !hasOwnCertificate(settings, server) };
+        return { restarts: false };
       }
       if (!settings[server]?.tlsCertificate)
         throw new AdminRefusal('unknown', 'serverCertificates.noFile', { server });

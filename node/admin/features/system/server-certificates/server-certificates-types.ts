@@ -110,7 +110,7 @@ export interface AcmeTermsRequest {
   readonly account: { readonly id: string; readonly key: string } | null;
 }
 
-/** `restarts`: the admin server restarts shortly, and then uses HTTPS if the certificate is its own. */
+/** `restarts`: the admin server restarts shortly, because `sealgate.yaml` had other edits that were not yet in effect. */
 export interface InstallResult {
   readonly restarts: boolean;
   /** Present if the certificate was stored for all gateways: their states at that moment. */

@@ -7,7 +7,7 @@ import type { ConnectorPorts } from '#node/pki/ca/connectors/connector.ts';
 import { type ChallengeDeps, createChallengeServer } from './challenge-server.ts';
 import { createCloudInstaller } from './install-cloud.ts';
 import { createHostInstaller } from './install-hosts.ts';
-import { createSharedInstaller, type SharedInstaller } from './install-shared.ts';
+import { createSharedInstaller } from './install-shared.ts';
 import { createAcmeOrderer } from './order-by-acme.ts';
 import { renewalAlerts, renewDueCertificates } from './renew-by-acme.ts';
 import { createSharedRenewalJob, type SharedRenewalDeps } from './renew-shared.ts';
@@ -25,7 +25,7 @@ export function createServerCertificates(
 ) {
   const keys = createSharedKeys(deps);
   const challenges = createChallengeServer(deps);
-  const installer: SharedInstaller = createSharedInstaller(deps, keys, () => status.reports());
+  const installer = createSharedInstaller(deps, keys);
   const hosts = createHostInstaller(deps, keys);
   const cloud = createCloudInstaller(deps, keys);
   const status = createSharedStatus(deps, installer, hosts, cloud);

@@ -32,7 +32,7 @@ async function site(t: TestContext, isTls: boolean) {
   const logged: string[] = [];
   const app = createPublicApp({
     certificate: files && { cert: readFileSync(files.tlsCertificate), key: readFileSync(files.tlsKey) },
-    isTls,
+    isBehindTls: false,
     proxy: { behindTls: false, trustedProxies: [BALANCER], proxyProtocol: [BALANCER] },
     connections: { total: 100, perNetwork: 100 },
     limits: { bodyLimit: 10_000_000 },

@@ -143,7 +143,10 @@ describe('the LDAP protocol', () => {
 
   const seed = fuzzSeed(4511);
   it(`survives mutated input, seed ${seed}`, async () => {
-    const all = createDirectorySearch({ keys, lookUp: async () => ({ kind: 'not-found' as const }) }, true);
+    const all = createDirectorySearch(
+      { keys, lookUp: async () => ({ kind: 'not-found' as const }) },
+      () => true,
+    );
     const like = context(4, text('mail'), sequence(tlv(0x80, Buffer.from('a')), tlv(0x81, Buffer.from('b'))));
     const rule = context(9, tlv(0x82, Buffer.from('mail')), tlv(0x83, Buffer.from('a@b.example')));
     const both = context(0, equal('a@b.example'), context(1, like, rule, tlv(0x87, Buffer.from('cn'))));

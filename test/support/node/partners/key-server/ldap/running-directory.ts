@@ -26,7 +26,7 @@ export async function runningDirectory(keys: PublicKeysPort): Promise<RunningDir
   const files = ['-keyout', key, '-out', cert, '-addext', 'subjectAltName=DNS:localhost,IP:127.0.0.1'];
   execFileSync('openssl', [...request, ...files], { stdio: 'pipe' });
   const context = createSecureContext({ cert: readFileSync(cert), key: readFileSync(key) });
-  const search = createDirectorySearch({ keys, lookUp: createRateLimitedLookup(() => {}) }, true);
+  const search = createDirectorySearch({ keys, lookUp: createRateLimitedLookup(() => {}) }, () => true);
   const ports = { address: '127.0.0.1', port: 0, tlsPort: 0 };
   const log = pino({ level: 'error' });
   const { port, tlsPort, stop } = await startLdap(ports, { search, secureContext: () => context }, log);
