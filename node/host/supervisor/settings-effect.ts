@@ -41,5 +41,7 @@ export function findSettingsEffect(name: ProcessName, before: Settings, after: S
   const isBuiltInWebmail = name === 'webmail' && (after.webmail?.builtIn || after.hasDemoWebmail);
   if (isBuiltInWebmail && before.cluster.peer.address !== after.cluster.peer.address) return 'restart';
   if (differFor(name, withoutLiveSettings(before), withoutLiveSettings(after))) return 'restart';
+  // Even without a change, because the process may have rejected `before`, or have read the file itself after a crash.
+  if (name === 'webmail' || SETTINGS_READ_BY[name] === undefined) return 'reload';
   return differFor(name, before, after) ? 'reload' : 'none';
 }

@@ -71,8 +71,8 @@ export function describeSettingsOutcome({ kind, problem }: Outcome): string {
 
 const STATE_DESCRIPTIONS: Readonly<Record<Comparison['gateways'][number]['state'], string>> = {
   applied: 'up to date',
-  waiting: 'waiting for its turn to restart',
-  restarting: 'restarting',
+  waiting: 'has not applied the change yet',
+  restarting: 'applying the change',
   failed: 'does not start with the shared settings, and keeps its previous ones',
   'restart-needed': 'needs a restart',
   down: 'down; it catches up when it returns',

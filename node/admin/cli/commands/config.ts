@@ -131,8 +131,21 @@ export const commands: Commands = {
     },
   }),
 
+  'config reload': command({
+    summary: 'Apply edits of sealgate.yaml, restarting only the processes that need it',
+    details:
+      'Routes and certificates need no restart. If a process cannot use the settings, the file stays as it is, and the exit status is 1.',
+    async run({ layout, print }) {
+      const { reloadSettings, describeReload } = await import('./config-reload.ts');
+      const report = await reloadSettings(layout);
+      const { restarted, stopped, failed } = report;
+      print({ restarted, stopped, failed }, describeReload(report));
+      return failed.length === 0;
+    },
+  }),
+
   'config set': command({
-    summary: 'Change a setting to a YAML value, and restart what depends on it',
+    summary: 'Change a setting to a YAML value, and apply it',
     details: `The change is rolled back if the gateway does not start. ${SCOPE_DETAILS}`,
     args: { name, value: optionalArg('VALUE') },
     options: { file: option('FILE', 'Read the value from a file'), ...changeOptions },
