@@ -10,7 +10,12 @@ import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { parse, stringify } from 'yaml';
-import type { SettingsComparison } from '#node/admin/features/system/settings/settings-types.ts';
+import type {
+  SettingsComparison,
+  SettingsState,
+} from '#node/admin/features/system/settings/settings-types.ts';
+import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
+import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { freePort } from '#test/support/free-port.ts';
@@ -18,6 +23,7 @@ import { publishRules } from '#test/support/gateway/dkim-stage.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';
 import { until } from '#test/support/gateway/until.ts';
+import { nextHop } from '#test/support/node/mail/send/next-hop.ts';
 
 const WAIT_MS = 120_000;
 let cluster: ScratchCluster;
@@ -92,6 +98,27 @@ it('applies a change on all gateways, one after the other', async () => {
     .findLast((text) => text.includes('restart requested'));
   const beganMs = new Date(JSON.parse(line ?? '{}').time).getTime();
   assert.ok(beganMs >= (await restartOf(second))!.atMs, 'gw-1 began before gw-2 had finished');
+});
+
+it('applies new routes on all gateways, without restarting a process', async (t) => {
+  const hop = await nextHop();
+  t.after(() => hop.close());
+  const listPids = () =>
+    [first, second].map(({ layout }) => PROCESS_NAMES.map((name) => readLockHolder(layout.root, name)?.pid));
+  const pids = listPids();
+  const { entries } = await first.admin.query<SettingsState>('settings.state');
+  const previous = entries.find(({ name }) => name === 'send.routes')?.json ?? '';
+  const route = { domain: 'moved.example', host: '127.0.0.1', port: hop.port };
+  const { out } = await succeeds(
+    change(second, 'set', 'send.routes', JSON.stringify([route, ...JSON.parse(previous)])),
+  );
+  assert.match(out, /^gw-2: up to date\ngw-1: up to date$/m);
+  const mail = 'From: ann@acme.example\r\nSubject: moved\r\n\r\nHello\r\n';
+  for (const { insidePort } of [first, second])
+    await submit(insidePort, { from: 'ann@acme.example', to: ['bob@moved.example'], mail });
+  await until(() => hop.mails.length === 2, 60_000, second.output);
+  await succeeds(change(first, 'set', 'send.routes', previous));
+  assert.deepEqual(listPids(), pids);
 });
 
 it('reports a file that overrides the cluster, until the difference is an explicit override', async () => {

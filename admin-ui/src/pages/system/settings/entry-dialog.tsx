@@ -81,7 +81,7 @@ export function EntryDialog({ entry, hasScopes, onClose }: EntryDialogProps) {
       needsReason={false}
       title={settingLabel(t, entry.name)}
       explanation={`${settingDescription(t, entry.name)} (${entry.name})`}
-      action={t('settings.apply')}
+      action={t(entry.isLive ? 'settings.applyLive' : 'settings.apply')}
       blocked={!difference?.length}
       onClose={onClose}
       onConfirm={save}
@@ -132,7 +132,8 @@ export function EntryDialog({ entry, hasScopes, onClose }: EntryDialogProps) {
       ))}
       {ADMIN_URL_SETTINGS.includes(entry.name) && <Notice tone="warn">{t('settings.movesPage')}</Notice>}
       <BodyText>
-        {t('settings.restarts')} {scope !== 'file' && t('settings.oneAtATime')}
+        {t(entry.isLive ? 'settings.live' : 'settings.restarts')}{' '}
+        {!entry.isLive && scope !== 'file' && t('settings.oneAtATime')}
       </BodyText>
     </ReasonDialog>
   );

@@ -119,7 +119,7 @@ export function SaveNote({ state, names }: NoteProps) {
   return (
     <Hint>
       {state.isMember && `${t('settings.appliesTo')}: ${scopes}. `}
-      {t('record.restarts')}
+      {t(names.every((name) => findEntry(state, name)?.isLive) ? 'record.live' : 'record.restarts')}
     </Hint>
   );
 }

@@ -1,8 +1,8 @@
 /**
- * Applies the event log's shared settings to this gateway: copies them into the data folder and restarts the affected
- * processes, while no other gateway does.
+ * Applies the event log's shared settings to this gateway: copies them into the data folder and has the supervisor reload
+ * them. Live settings apply at once. For others, it waits until no other gateway is restarting.
  *
- * The gateway on which a change was made goes first. If it does not start, it rolls the change back for the whole
+ * The gateway on which a change was made restarts first. If it does not start, it rolls the change back for the whole
  * cluster. Any other gateway that does not start keeps its previous settings and reports the problem.
  */
 import { randomUUID } from 'node:crypto';
@@ -19,6 +19,7 @@ import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { SupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { ENTRY_NAMES, isShareable } from '#node/platform/config/declared-settings.ts';
 import { loadSettingsText, settingsFilePath } from '#node/platform/config/edit-settings.ts';
+import { isLiveSetting } from '#node/platform/config/live-settings.ts';
 import { parseSettingsText } from '#node/platform/config/load-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { formatSharedFile, readSharedFile, type SharedFile } from '#node/platform/config/shared-file.ts';
@@ -166,13 +167,14 @@ export function createSharedFollower(deps: SharedFollowerDeps) {
     }
     const { next, version } = resolved;
     const nextFile = { revision: shared.revision, values: shared.values };
-    const needsRestart = ENTRY_NAMES.filter(isShareable).some(
+    const changed = ENTRY_NAMES.filter(
       (name) => !isDeepStrictEqual(effectiveValue(settings, name), effectiveValue(next, name)),
     );
-    if (!needsRestart) return save(nextFile);
+    if (!changed.some(isShareable)) return save(nextFile);
     const problem = await findEarlierProblem(file, version);
     if (problem !== null) return handleFailure(shared, file, problem);
-    if (!(await isOwnTurn(shared)) || applier.isBusy()) return;
+    const mayBegin = changed.every(isLiveSetting) || (await isOwnTurn(shared));
+    if (!mayBegin || applier.isBusy()) return;
     waitingSinceMs = null;
     await applier.runExclusive(() => restartWith(nextFile, file, version));
   }

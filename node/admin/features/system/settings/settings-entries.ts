@@ -9,6 +9,7 @@ import { mapStrings } from '#domain/users/erasure/mentions.ts';
 import { ENTRY_NAMES, getManagingRole, isShareable } from '#node/platform/config/declared-settings.ts';
 import type { SettingsDraft } from '#node/platform/config/edit-settings.ts';
 import { isPlainObject } from '#node/platform/config/entry-paths.ts';
+import { isLiveSetting } from '#node/platform/config/live-settings.ts';
 import { mergeShared, selectApplicableValues } from '#node/platform/config/merge-shared.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
@@ -111,6 +112,7 @@ export function listSettingsEntries(
       keeper: getManagingRole(name),
       source,
       isShareable: isShareable(name),
+      isLive: isLiveSetting(name),
       defaultScope: defaultScope(name, source),
       shared: values.filter((shared) => shared.name === name).map(({ scope, value }) => ({ scope, value })),
     };

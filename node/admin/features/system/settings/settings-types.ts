@@ -18,6 +18,8 @@ export interface SettingsEntry {
   readonly source: string;
   /** Whether it can be set for the cluster, a site or a gateway. */
   readonly isShareable: boolean;
+  /** Whether a change takes effect without a restart. */
+  readonly isLive: boolean;
   /** Where a change goes if it names no scope. */
   readonly defaultScope: string;
   /** Its values in the event log, including those for other sites and gateways. */
@@ -37,7 +39,7 @@ export interface SettingsState {
   readonly version: string;
   /** The most recent change made on this gateway. */
   readonly last: LastChange;
-  /** Whether processes are restarting to apply a change. */
+  /** Whether a change is being applied, with or without a restart. */
   readonly isRestarting: boolean;
   /** Whether this gateway belongs to a cluster, which can share settings. */
   readonly isMember: boolean;
