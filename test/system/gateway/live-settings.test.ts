@@ -206,11 +206,31 @@ it('the rules use the TLS method as soon as a route is approved, and not after t
   assert.equal(partner.delivered().length, 2);
 });
 
+function issueCertificate(server: string): string {
+  const { key, cert } = ca.issue('DNS:gateway.example.org');
+  const file = join(gateway.folder, `${server}.pem`);
+  writeFileSync(file, cert + ca.pem + key);
+  return file;
+}
+
+it('a shared certificate turns TLS on for every server, and its removal turns it off', async () => {
+  const system = (...words: string[]) =>
+    expectSuccess(run('system', ...words, '--shared', '--reason', 'test'));
+  await duringSmtpSession(async () => {
+    for (const server of SHARED_CERTIFICATE_SERVERS)
+      await system('upload-certificate', server, issueCertificate(server));
+    for (const server of SHARED_CERTIFICATE_SERVERS) await soon(() => offersTls(server));
+    for (const server of SHARED_CERTIFICATE_SERVERS) await system('remove-certificate', server);
+    for (const server of SHARED_CERTIFICATE_SERVERS)
+      await soon(async () =>
+        server === 'receive' ? !(await offersTls(server)) : speaksPlainHttp(ports[server]),
+      );
+  });
+});
+
 for (const server of SHARED_CERTIFICATE_SERVERS)
   it(`the first certificate turns TLS on for ${server}`, async () => {
-    const { key, cert } = ca.issue('DNS:gateway.example.org');
-    const file = join(gateway.folder, `${server}.pem`);
-    writeFileSync(file, cert + ca.pem + key);
+    const file = issueCertificate(server);
     assert.equal(await offersTls(server, { isVerified: false }), false);
     await duringSmtpSession(async () => {
       const output = await expectSuccess(

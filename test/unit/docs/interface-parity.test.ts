@@ -38,6 +38,8 @@ const WITHOUT_PAGE: Exceptions = {
 const WITHOUT_PROCEDURE: Exceptions = {
   'it reads files of this machine, and works while the gateway is stopped':
     'config check, routes list, api describe, audit verify, audit verify-delivery, audit verify-erasure, restore',
+  'it applies a file that was edited on this machine, which may be the repair of the admin UI':
+    'config reload',
   'it reads the log itself, so that an auditor need not trust the page': 'audit key, audit state, audit diff',
   'it writes what the log has into files of this machine, for a web server': 'certs crl',
   'it prints what is part of the program': 'policy template',

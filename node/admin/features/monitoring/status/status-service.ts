@@ -27,6 +27,7 @@ import { createHsmConsoleClient } from '#node/pki/hsm/client.ts';
 import { findInvalidCertificateFiles } from '#node/pki/tls/listener-certificate.ts';
 import { listIgnoredSettings } from '#node/platform/config/ignored-entries.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
@@ -51,9 +52,9 @@ export function statusService(
   const { settings, layout, ledger } = deps;
   const hsm = createHsmConsoleClient(layout);
   const summary = createClusterSummary(deps, deps.cluster, deps.peerProxy);
-  const expiries = cached(() => listExpiries(deps, Date.now(), 0));
-  const invalidFiles = cached(() => findInvalidCertificateFiles(settings));
-  const firstExpiries = cached(() =>
+  const expiries = cached(settings, () => listExpiries(deps, Date.now(), 0));
+  const invalidFiles = cached(settings, () => findInvalidCertificateFiles(settings));
+  const firstExpiries = cached(settings, () =>
     Object.fromEntries(
       expiries()
         .toReversed()
@@ -167,11 +168,14 @@ export function statusService(
 
 const CACHE_MS = 60_000; // Expiries are days away, and the UI polls every five seconds.
 
-function cached<T>(compute: () => T): () => T {
-  let last: { readonly value: T; readonly atMs: number } | null = null;
+/** A change of the settings file, which may name another certificate, shows at once. */
+function cached<T>(settings: Pick<Settings, 'fileVersion'>, compute: () => T): () => T {
+  let last: { readonly value: T; readonly atMs: number; readonly fileVersion?: string | undefined } | null =
+    null;
   return () => {
-    if (last === null || performance.now() - last.atMs > CACHE_MS)
-      last = { value: compute(), atMs: performance.now() };
+    const { fileVersion } = settings;
+    if (last === null || last.fileVersion !== fileVersion || performance.now() - last.atMs > CACHE_MS)
+      last = { value: compute(), atMs: performance.now(), fileVersion };
     return last.value;
   };
 }
