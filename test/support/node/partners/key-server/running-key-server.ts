@@ -29,7 +29,7 @@ export async function runningKeyServer(
       lookUpStatus: lookUp,
       findChallenge: async () => ({ kind: 'not-found' }),
     },
-    certificate,
+    { initial: certificate, SNICallback: (_name, done) => done(null) },
   );
   return { host: new URL(url).host, url, stop };
 }
