@@ -70,7 +70,7 @@ describe('after a script has left demo mode without answers', () => {
       organisation: { name: 'Acme' },
       hostname: 'gw.acme.example',
       domains: ['acme.example'],
-      listen: { address: '127.0.0.1' },
+      inbound: { kind: 'filter', peers: ['127.0.0.1'] },
       authority: { kind: 'own', crlUrl: `http://gw.acme.example:${await freePort()}/acme.crl` },
       encryption: {},
       webmail: { kind: 'proxy', port: await freePort() },
@@ -91,10 +91,17 @@ describe('after a script has left demo mode without answers', () => {
     assert.match(new X509Certificate(root).subject, /O=Acme/);
     assert.doesNotMatch((await sealgate('ca', 'list')).out, /Sealgate Internal/);
     const { answers } = await gateway.admin.query<SetupState>('setup.state');
-    assert.equal(answers.listen?.insidePort, gateway.insidePort);
     const crlUrl = new URL(answers.authority?.kind === 'own' ? answers.authority.crlUrl : assert.fail());
     assert.equal((await fetch(`http://127.0.0.1:${crlUrl.port}${crlUrl.pathname}`)).status, 200);
     assert.doesNotMatch((await sealgate('checklist')).out, /ca-name/);
+  });
+
+  it('completes a partial section with the current values', async () => {
+    await succeeds(load('listen: {address: 127.0.0.1}'));
+    const { answers } = await gateway.admin.query<SetupState>('setup.state');
+    const { insidePort, outsidePort } = gateway;
+    assert.deepEqual(answers.listen, { address: '127.0.0.1', insidePort, outsidePort });
+    assert.equal(answers.organisation?.language, 'en');
   });
 
   it('does not replace a CA that has a name', async () => {

@@ -120,6 +120,8 @@ interface SetupContext {
   /** Demo mode opens no port to other hosts, because their mail would be lost. */
   readonly staysInDemo: boolean;
   readonly renamesCa: boolean;
+  /** Where the CRL is served if the answers leave the listeners as they are. */
+  readonly keptListeners?: Answers['listen'];
   /** The local port for a URL without a port. */
   readonly httpPort: number;
   /** Null leaves the built-in webmail as it is. */
@@ -137,7 +139,7 @@ export function settingsFromAnswers(answers: Answers, context: SetupContext): En
   }
   if (!context.staysInDemo) {
     const crlEndpoint = crlListener(
-      answers,
+      { ...answers, listen: answers.listen ?? context.keptListeners },
       hostname ?? String(lookupEntry('hostname').value),
       context.httpPort,
     );

@@ -7,6 +7,7 @@ import { valueAt, valueProblem } from '#domain/kernel/text/yaml-errors.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { isExampleUrl } from '#node/pki/ca/example-names.ts';
+import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 
 export const SMTP_PORT = 25;
@@ -24,6 +25,7 @@ export interface Ports {
 const STANDARD_PORTS: Ports = { smtp: SMTP_PORT, http: HTTP_PORT, https: HTTPS_PORT };
 const UNPRIVILEGED_PORTS: Ports = { smtp: 2526, http: 8088, https: WEBMAIL_PORT };
 const INSIDE_PORT = 2525;
+const ALL_ADDRESSES = '0.0.0.0';
 
 /** Probes with UDP, which needs the same privilege as TCP but does not disturb a mail server on this machine. */
 function canBindPrivilegedPorts(): Promise<boolean> {
@@ -48,10 +50,20 @@ export function defaultListenAnswer(
   const inside = receive.listeners.find(({ zone }) => zone === 'inside');
   const outside = isDemo ? undefined : receive.listeners.find(({ zone }) => zone === 'outside');
   return {
-    address: outside?.address ?? '0.0.0.0',
+    address: outside?.address ?? ALL_ADDRESSES,
     insidePort: inside?.port ?? INSIDE_PORT,
     outsidePort: outside?.port ?? ports.smtp,
   };
+}
+
+/**
+ * The listeners on whose address a production gateway serves the CRL of a new CA. As in demo mode, only `inbound` opens a
+ * port. Null if the key server already serves the CRL.
+ */
+export function findKeptListeners({ inbound }: Answers, settings: Settings, ports: Ports): Answers['listen'] {
+  if (!inbound || settings.publish?.httpPort !== undefined) return null;
+  const listen = defaultListenAnswer(settings, ports);
+  return isLoopback(listen.address) ? { ...listen, address: ALL_ADDRESSES } : listen;
 }
 
 /** A production gateway keeps a CRL URL that its settings name. */

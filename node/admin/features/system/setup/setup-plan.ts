@@ -31,7 +31,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 import { findEditedRoutes, settingsFromAnswers } from './answer-settings.ts';
 import type { CaUseDeps } from './ca-use.ts';
 import { findLoops } from './check-answers.ts';
-import { defaultPorts, withDefaults } from './default-answers.ts';
+import { defaultPorts, findKeptListeners, withDefaults } from './default-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
 import { type CaPlan, planCa } from './plan-ca.ts';
 import { findBlockedPorts, findForwardedPorts } from './plan-ports.ts';
@@ -159,6 +159,7 @@ export async function planSetup(
     editedRoutes,
     staysInDemo,
     renamesCa: ca.updatesSettings,
+    keptListeners: findKeptListeners(answers, settings, ports),
     httpPort: ports.http,
     webmail: webmail.listener,
   });
