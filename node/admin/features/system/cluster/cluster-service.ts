@@ -10,7 +10,6 @@ import { withApproval } from '#node/admin/features/access/approvals/require-appr
 import { describeHistory, type HistoryStatus } from '#node/admin/features/system/history/history-status.ts';
 import type { HistorySurvey } from '#node/admin/features/system/history/history-survey.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
-import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { whileGatewayWorks } from '#node/admin/server/api/while-gateway-works.ts';
@@ -153,7 +152,6 @@ export function clusterService(
     },
     /** Turns a standalone gateway into a cluster with one voter. */
     async init(founding: FoundingSettings, actor: Actor): Promise<void> {
-      checkLogFormatFor(deps, 'SharedSettingsChanged'); // The defaults of a new cluster.
       // A ledger that has restarted has completed or undone the request, so it can be repeated.
       const form = (): Promise<void> => cluster.formCluster(founding, actor);
       await whileGatewayWorks(layout, form, { isTransient: ({ code }) => code === 'disconnected' }).catch(

@@ -11,6 +11,7 @@ import {
 } from '#domain/admin/setup/shared-settings.ts';
 import { FAILOVER_DEFAULTS } from '#domain/cluster/failover-defaults.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { awaitReadModels, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { whileGatewayWorks } from '#node/admin/server/api/while-gateway-works.ts';
@@ -112,8 +113,8 @@ export function createClusterInit(
     formCluster: FormCluster,
   ): Promise<ShareResult | null> => {
     const shouldShare = canRecordSettings && !keepSettings && !settings.tryOut;
-    return isMember(settings)
-      ? resume(shouldShare, actor)
-      : applier.runExclusive(() => create(shouldShare, formCluster));
+    if (isMember(settings)) return resume(shouldShare, actor);
+    checkLogFormatFor(deps, 'SharedSettingsChanged');
+    return applier.runExclusive(() => create(shouldShare, formCluster));
   };
 }

@@ -68,6 +68,7 @@ function createGateway(text = ROUTES) {
     cluster: { view: async () => ({ mode: 'voter', quorum: true, members: state.members }) },
     feed: { waitForPosition() {} },
     models: {
+      signIn: { logFormat: 5 },
       get position() {
         return state.requests++;
       },
