@@ -1,6 +1,6 @@
 /**
  * A pair that runs the last release is upgraded one gateway at a time, with deferred and quarantined messages on both.
- * Then one is lost. Needs etcd.
+ * Then one is lost. Needs etcd. SEALGATE_TEST_UPGRADE_FROM names the commit of another release, from 0.3.0 on.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -23,6 +23,7 @@ import { PROGRAM } from '#test/support/program.ts';
 import { tlsServerFiles } from '#test/support/tls-server-files.ts';
 import { LAST_RELEASE, releasedProgram } from './releases.ts';
 
+const RELEASE = process.env.SEALGATE_TEST_UPGRADE_FROM ?? LAST_RELEASE;
 const WITHIN_MS = 300_000;
 const PASSWORD = 'entered on the last release';
 
@@ -114,7 +115,7 @@ async function upgrade(n: number): Promise<void> {
 }
 
 before(async () => {
-  released = releasedProgram();
+  released = releasedProgram(RELEASE);
   laterPort = await freePort();
   const voter = await startReleased();
   // Only the voter has it, because the standby joins later.
@@ -138,7 +139,7 @@ after(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-describe(`a pair that runs ${LAST_RELEASE}`, () => {
+describe(`a pair that runs ${RELEASE}`, () => {
   it('keeps its waiting mail, accepts mail and makes changes while each gateway is upgraded', async () => {
     const files = gateways.map(({ settingsFile }) => readFileSync(settingsFile, 'utf8'));
     const formatsRaised = async (): Promise<number> =>
@@ -210,7 +211,7 @@ describe(`a pair that runs ${LAST_RELEASE}`, () => {
       return total;
     };
     await eventually(async () => (await voter.admin.query('cluster.history')).isUpToDate);
-    // A deferred message that changes hands to or from the last release is counted by both gateways.
+    // A deferred message that changes hands to or from release 0.3.0 is counted by both gateways.
     const count = await countIncoming();
     const accepted = waiting.length + gateways.length;
     const deferred = waiting.length / 2;

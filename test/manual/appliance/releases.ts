@@ -6,8 +6,8 @@ import { ensureDebianPackage } from '../../../deploy/debian/build-package.ts';
 
 /** It runs as one service, and has no packaging of its own. */
 export const FIRST_RELEASE = '33c3f97';
-export const LAST_RELEASE = '8021e53';
-export const RELEASES = [FIRST_RELEASE, 'faa2ebf', LAST_RELEASE];
+export const LAST_RELEASE = 'c43056c';
+export const RELEASES = [FIRST_RELEASE, 'faa2ebf', '8021e53', LAST_RELEASE];
 
 const run = (cwd: string, program: string, ...args: string[]): unknown =>
   execFileSync(program, args, { cwd, stdio: ['ignore', 'ignore', 'inherit'] });
@@ -26,9 +26,9 @@ function releasedTree(release: string): string {
   return tree;
 }
 
-/** The last release on the Node.js of its own lockfile. It does not start on later ones. */
-export function releasedProgram(): { node: string; main: string } {
-  const tree = releasedTree(LAST_RELEASE);
+/** A release on the Node.js of its own lockfile. Release 0.3.0 does not start on later ones. */
+export function releasedProgram(release: string): { node: string; main: string } {
+  const tree = releasedTree(release);
   return {
     node: join(tree, `node_modules/node-linux-${process.arch}/bin/node`),
     main: join(tree, 'node/main.ts'),

@@ -1,7 +1,7 @@
 /**
- * `child-open-released.ts NAME` opens a copy of a released commit's data with this version, and compares everything
+ * `child-open-released.ts NAME [voter]` opens a copy of a released commit's data with this version, and compares everything
  * with `NAME.json`, which that commit recorded. The data contains fixed ports, so `opens-released.test.ts` runs this in
- * its own network namespace.
+ * its own network namespace. With `voter`, only the first gateway of a pair starts.
  */
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
@@ -10,7 +10,6 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { SMTPServer } from 'smtp-server';
 import { createAdminClient } from '#node/admin/client/admin-client.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
@@ -19,15 +18,19 @@ import { shareCache } from '#test/support/gateway/run-gateway.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { PROGRAM } from '#test/support/program.ts';
 import { extendEtcdCertificates } from './etcd-certificates.ts';
+import { type OpenedSet, outlivesStandby, usesRelease1Data } from './release-1.0-checks.ts';
+import { startPeers } from './released-peers.ts';
 
 const WAIT_MS = 180_000; // Allows for three gateways starting on a busy two-core machine.
 const FIXTURES = 'test/system/upgrade/fixtures';
 const run = promisify(execFile);
 
 type Row = Readonly<Record<string, unknown>>;
-const [name = ''] = process.argv.slice(2);
+const [name = '', part] = process.argv.slice(2);
+const isVoterAlone = part === 'voter';
 const expected = JSON.parse(readFileSync(join(FIXTURES, `${name}.json`), 'utf8'));
-const hasFormat4 = name.startsWith('8021e53');
+const hasFormat5 = name.startsWith('c43056c');
+const hasFormat4 = hasFormat5 || name.startsWith('8021e53');
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-released-'));
 await run('tar', ['-xzf', join(FIXTURES, `${name}.tar.gz`), '-C', folder]);
 const configs = readdirSync(folder)
@@ -37,32 +40,24 @@ const clients = configs.map((config) => createAdminClient(dataLayout(join(config
 const admin = clients[0]!;
 const sealgate = (...words: string[]) => run(process.execPath, [PROGRAM, ...words]);
 
-const logins = new Set<string>();
-/** Accepts every message, including those that it deferred when the data was written. */
-const arrived: string[] = [];
-const next = new SMTPServer({
-  authOptional: true,
-  disabledCommands: ['STARTTLS'],
-  onAuth({ username, password }, _session, done) {
-    logins.add(`${username}:${password}`);
-    done(null, { user: username });
-  },
-  onData(stream, { envelope: { mailFrom, rcptTo } }, done) {
-    stream.resume().on('end', () => {
-      arrived.push(...rcptTo.map(({ address }) => `${mailFrom ? mailFrom.address : ''} ${address}`));
-      done();
-    });
-  },
-});
+const files = join(folder, 'files');
+const peers = await startPeers(expected, files);
+const opened: OpenedSet = {
+  expected,
+  files,
+  arrived: peers.arrived,
+  command: async (...words) => (await sealgate(...words, '--config', configs[0]!)).stdout,
+};
 
 /** Waits for `count` matching messages, and returns their sorted `sender recipient` lines. */
 async function arrivals(fits: (row: string) => boolean, count: number): Promise<string[]> {
+  const rows = (): string[] => peers.arrived.map(({ from, to }) => `${from} ${to}`);
   await until(
-    () => arrived.filter(fits).length >= count,
+    () => rows().filter(fits).length >= count,
     WAIT_MS,
-    () => `${count} mails, only ${arrived.join()}`,
+    () => `${count} mails, only ${rows().join()}`,
   );
-  return arrived.filter(fits).sort();
+  return rows().filter(fits).sort();
 }
 
 /** Formats each row of a list with `of`, and returns the sorted results. */
@@ -213,8 +208,8 @@ async function warnsOfTemplateUpdate(): Promise<void> {
   assert.match(stdout, /added 'Health data v2'/);
 }
 
-async function opens(): Promise<void> {
-  for (const port of expected.ports.web) {
+async function allReady(): Promise<void> {
+  for (const port of expected.ports.web.slice(0, running.length)) {
     const isReady = async (): Promise<boolean> => (await fetch(`http://127.0.0.1:${port}/readyz`)).ok;
     await until(
       () => isReady().catch(() => false),
@@ -222,6 +217,10 @@ async function opens(): Promise<void> {
       () => `not ready: ${output}`,
     );
   }
+}
+
+async function opens(): Promise<void> {
+  expected.pdfTemplates.sort(); // The release recorded them in the order of its list.
   for (const [what, value] of Object.entries(await readStoredState()))
     assert.deepEqual(value, expected[what], what);
   await arrivals((row) => row.endsWith(` ${expected.waiting}`), 1);
@@ -234,6 +233,7 @@ async function opens(): Promise<void> {
   );
   const deferred = await arrivals((row) => row.includes(' refuse-later@'), expected.mails.deferred.length);
   assert.deepEqual(deferred, expected.mails.deferred);
+  const logins = new Set(peers.arrived.flatMap(({ login }) => login ?? []));
   assert.deepEqual([...logins], expected.smartHost ? [expected.smartHost] : []);
   if (expected.request) await appliesOpenRequest();
   const traces = await texts('mails.list', (mail) => String(mail.spoolId), { search: '', limit: 100 });
@@ -271,11 +271,12 @@ async function opens(): Promise<void> {
     ignoredSettings,
     JSON.stringify(alarms),
   );
+  if (hasFormat5) await usesRelease1Data(opened);
   const { version } = await admin.query<Row>('policy.state');
   await admin.mutate('policy.publish', { version, reason: 'test' });
   await admin.mutate('people.addDomain', { domain: 'later.example.org', reason: 'test' });
   await (hasFormat4 ? keepsLogFormat() : raisesLogFormat());
-  if (hasFormat4 && configs.length === 1) await warnsOfTemplateUpdate();
+  if (name === '8021e53-single') await warnsOfTemplateUpdate();
 }
 
 // The released version also started with only one of the two TLS files.
@@ -284,10 +285,11 @@ const ignoredSettings = expected.shared ? 0 : 1; // With shared settings, the fi
 writeFileSync(configs[0]!, first.replace('portal: {', 'portal: {tlsKey: portal.key, '));
 if (configs.length > 1) await extendEtcdCertificates(configs, folder);
 for (const config of configs) shareCache(join(config, '../data'));
-next.on('error', () => {});
-await new Promise<void>((done) => next.listen(expected.ports.nextServer, '127.0.0.1', done));
+// These are derived from the vault, so the standby's secrets and CA files have to come from there.
+for (const path of isVoterAlone ? expected.standby.derived : [])
+  rmSync(join(configs[0]!, '../data', path), { recursive: true });
 let output = '';
-const running = configs.map((config) => {
+const running = (isVoterAlone ? configs.slice(0, 1) : configs).map((config) => {
   const env = { ...process.env, SEALGATE_LOG_LEVEL: 'warn' };
   const child = spawn(process.execPath, [PROGRAM, 'start', '--config', config], { env });
   for (const stream of [child.stdout, child.stderr])
@@ -297,7 +299,8 @@ const running = configs.map((config) => {
   return child;
 });
 try {
-  await opens();
+  await allReady();
+  await (isVoterAlone ? outlivesStandby(opened) : opens());
 } catch (error) {
   console.error(output.slice(-5000));
   throw error;
@@ -307,6 +310,6 @@ try {
   await Promise.all(ends);
   if (configs.length > 1)
     await Promise.all(configs.map((config) => sealgate('cluster', 'stop-engine', '--config', config)));
-  next.close();
+  peers.close();
   rmSync(folder, { recursive: true });
 }

@@ -7,6 +7,8 @@
  * faa2ebf: the same, with groups, tokens, DKIM keys, webmail and recorded decisions.
  * 8021e53: the same, with content rules, content protection, an erasure and a smart host password. Its cluster is a pair
  * with shared settings.
+ * c43056c: those two upgraded, with the wizard's answers and rules, protected conversations, built-in webmail, OAuth
+ * routes, TLS roots, add-in tokens and proofs of delivery. The voter has copies of the standby's history and messages.
  */
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
@@ -23,10 +25,10 @@ const OWN_NETWORK = [
 ];
 
 function openReleased(
-  name: string,
+  childArgs: readonly string[],
   clock: Record<string, string>,
 ): Promise<{ code: number | null; output: string }> {
-  const program = [process.execPath, 'test/system/upgrade/child-open-released.ts', name];
+  const program = [process.execPath, 'test/system/upgrade/child-open-released.ts', ...childArgs];
   const isShut = spawnSync('unshare', [...OWN_NETWORK, 'true']).status === 0;
   const [command = '', ...args] = isShut ? ['unshare', ...OWN_NETWORK, ...program] : program;
   const child = spawn(command, args, { env: { ...process.env, ...clock } });
@@ -42,6 +44,7 @@ for (const [commit, cluster] of [
   ['33c3f97', 'cluster'],
   ['faa2ebf', 'cluster'],
   ['8021e53', 'pair'],
+  ['c43056c', 'pair'],
 ] as const)
   describe(`the data of commit ${commit}`, () => {
     for (const [what, name] of [
@@ -49,7 +52,12 @@ for (const [commit, cluster] of [
       [`of a ${cluster}`, `${commit}-${cluster}`],
     ] as const)
       it(`${what}: the data opens completely, its messages are delivered, and changes can be made`, async () => {
-        const { code, output } = await openReleased(name, releaseClock(commit));
+        const { code, output } = await openReleased([name], releaseClock(commit));
         assert.equal(code, 0, output);
       });
   });
+
+it("the voter of commit c43056c takes over its lost standby's messages, history and route secrets", async () => {
+  const { code, output } = await openReleased(['c43056c-pair', 'voter'], releaseClock('c43056c'));
+  assert.equal(code, 0, output);
+});
