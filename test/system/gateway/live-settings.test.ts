@@ -192,6 +192,17 @@ it('the deferred message takes a route from an edit of the file, which is audite
   await soon(async () => /send\.routes/.test((await run('audit', '--actor', 'host/')).out));
 });
 
+it('repeating a change that reached only the file puts it into effect', async () => {
+  const route = { port: partner.port, tls: 'mandatory' };
+  const settings = readSettings();
+  settings.send.routes = [{ domain: 'postfix.example', host: HERE, ...route }, ...initialRoutes];
+  writeFileSync(gateway.settingsFile, stringify(settings));
+  await duringSmtpSession(() => setRoute(route));
+  const again = run('config', 'set', 'send.routes', JSON.stringify(settings.send.routes), '--reason', 'test');
+  assert.match(await expectSuccess(again), /already have these values/);
+  await setRoute({ ...route, tls: 'verified' });
+});
+
 it('the rules use the TLS method as soon as a route is approved, and not after the domain is excluded', async () => {
   await write('doctor@postfix.example');
   await soon(async () => (await countQuarantined()) === 1);

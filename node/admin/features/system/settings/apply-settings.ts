@@ -13,7 +13,10 @@ import {
 import type { AddressReplacer } from '#domain/users/erasure/mentions.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
+import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import { createSupervisorClient, type RestartReport } from '#node/host/supervisor/supervisor-client.ts';
 import {
   canWriteSettings,
@@ -31,6 +34,8 @@ import { diffDraft, listSettingsEntries, withoutPasswords } from './settings-ent
 import type { SettingsOutcome } from './settings-types.ts';
 
 const POLL_MS = 250;
+/** Each reload records the file's version for these, whatever has changed. */
+const ALWAYS_RELOADED: readonly ProcessName[] = ['receive', 'protect', 'send', 'web'];
 const NOT_RESTORED = 'The previous settings could not be restored. Fix the cause, and restart the gateway.';
 
 export const hashVersion = (text: string): string => createHash('sha256').update(text).digest('hex');
@@ -123,9 +128,23 @@ export function createSettingsApplier(deps: ServiceDeps, pseudonymize: AddressRe
     return { kind: result.webFollows ? 'restarting' : 'in-force', problem: '' };
   }
 
+  /** The file may have the values without their being in effect, after an edit by hand or an interrupted change. */
+  async function reloadIfBehind({ settings: { fileVersion } }: SettingsDraft): Promise<SettingsOutcome> {
+    const isBehind = ALWAYS_RELOADED.some(
+      (name) => (readLockHolder(layout.root, name)?.settingsVersion ?? fileVersion) !== fileVersion,
+    );
+    if (!isBehind) return { kind: 'unchanged', problem: '' };
+    const result = await supervisor.reload();
+    if (result.kind === 'unsupervised') return { kind: 'written', problem: result.problem };
+    if (result.kind === 'refused') throw new AdminRefusal('not-allowed', quotedText(result.problem));
+    if (result.failed.length > 0)
+      throw new AdminRefusal('not-allowed', quotedText(formatRestartProblem(result)));
+    return { kind: result.webFollows ? 'restarting' : 'in-force', problem: '' };
+  }
+
   async function changeFile(draft: SettingsDraft, actor: Actor): Promise<SettingsOutcome> {
     const entries = diffDraft(draft);
-    if (entries.length === 0) return { kind: 'unchanged', problem: '' };
+    if (entries.length === 0) return reloadIfBehind(draft);
     await recordEarlierEdits().catch(throwRefusal);
     await perform(deps, settingsDecider, stream, { type: 'ChangeSettings', entries }, actor);
     const outcome = await writeFile(draft).catch(async (error: Error) => {
