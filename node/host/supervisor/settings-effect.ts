@@ -1,6 +1,6 @@
 /** What a change of the settings means for a running process. */
 import { isDeepStrictEqual } from 'node:util';
-import { METADATA_KEYS, withoutLiveSettings } from '#node/platform/config/live-settings.ts';
+import { withoutLiveSettings } from '#node/platform/config/live-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ProcessName } from './process-table.ts';
 
@@ -23,7 +23,6 @@ const SETTINGS_READ_BY: Partial<Record<ProcessName, readonly (keyof Settings)[]>
 const CLUSTER_SETTINGS_READERS: readonly ProcessName[] = ['protect', 'web'];
 
 function isReadBy(name: ProcessName, key: keyof Settings): boolean {
-  if (METADATA_KEYS.includes(key)) return name === 'web';
   return (
     SETTINGS_READ_BY[name]?.includes(key) ?? (key !== 'cluster' || CLUSTER_SETTINGS_READERS.includes(name))
   );
