@@ -10,8 +10,9 @@ type Preview = Output<'settings.preview'>;
 type SharePlan = Output<'settings.sharePlan'>;
 
 const POLL_MS = 250;
-const RESTART_TIMEOUT_MS = 300_000; // Two starts of a minute each, and the time to stop.
-const GATEWAY_TIMEOUT_MS = 90_000;
+/** These limit only the time in which no process is starting. The supervisor decides whether a start has failed. */
+const STALL_MS_MAX = 300_000;
+const GATEWAY_STALL_MS_MAX = 90_000;
 
 export const formatValueLines = (prefix: string, value: string): Lines =>
   indent(prefix, (value || '(none)').split('\n'));
@@ -35,9 +36,9 @@ const notBackError = (): CommandFailed =>
 /** A change may restart the process that serves the admin API. Returns the outcome once it is back. */
 export async function awaitRestart(api: Api, outcome: Outcome): Promise<Outcome> {
   if (outcome.kind !== 'restarting') return outcome;
-  const deadline = performance.now() + RESTART_TIMEOUT_MS;
-  for (; performance.now() < deadline; await sleep(POLL_MS)) {
+  for (let stalledMs = 0; stalledMs < STALL_MS_MAX; await sleep(POLL_MS)) {
     const state = await api.settings.state.query().catch(() => null);
+    stalledMs = state?.starting.length ? 0 : stalledMs + POLL_MS;
     if (state === null || state.isRestarting) continue;
     const problem = state.last?.problem ?? '';
     return { ...outcome, kind: problem === '' ? 'in-force' : 'put-back', problem };
@@ -47,17 +48,19 @@ export async function awaitRestart(api: Api, outcome: Outcome): Promise<Outcome>
 
 /** Waits while the gateways apply a shared change, one after the other. */
 export async function awaitGateways(api: Api): Promise<Comparison> {
-  const startMs = performance.now();
-  for (; ; await sleep(2 * POLL_MS)) {
+  const intervalMs = 2 * POLL_MS;
+  for (let stalledMs = 0; ; await sleep(intervalMs)) {
+    stalledMs += intervalMs;
     // This gateway may be restarting too.
     const comparison = await api.settings.compare.query().catch(nullIfFailed);
     if (comparison === null) {
-      if (performance.now() - startMs > RESTART_TIMEOUT_MS) throw notBackError();
+      if (stalledMs > STALL_MS_MAX) throw notBackError();
       continue;
     }
     const { gateways } = comparison;
+    if (gateways.some(({ state }) => state === 'restarting')) stalledMs = 0;
     const isBusy = gateways.some(({ state }) => ['waiting', 'restarting', 'no-response'].includes(state));
-    if (!isBusy || performance.now() - startMs > GATEWAY_TIMEOUT_MS * gateways.length) return comparison;
+    if (!isBusy || stalledMs > GATEWAY_STALL_MS_MAX * gateways.length) return comparison;
   }
 }
 

@@ -13,6 +13,19 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { Caption, RowTitle } from '#ui/components/text.tsx';
 import { settingLabel } from './setting-texts.ts';
 
+const POLL_MS = 1_000;
+
+/** The processes that the gateway is waiting for. Polls for as long as it is shown. */
+export function StartingProcesses() {
+  const { t } = useTranslation();
+  const { data, isError } = useQuery(
+    trpc.settings.state.queryOptions(undefined, { refetchInterval: POLL_MS }),
+  );
+  if (isError || !data?.starting.length) return null;
+  const names = data.starting.map((name) => t(`process.${name}`)).join(', ');
+  return <div>{t('settings.restarting.waitingFor', { names })}</div>;
+}
+
 /** Shows that a settings change is being applied, or why it was rolled back. */
 export function RestartNotice({ state: { isRestarting, last } }: { state: SettingsState }) {
   const { t } = useTranslation();
@@ -20,6 +33,7 @@ export function RestartNotice({ state: { isRestarting, last } }: { state: Settin
     return (
       <Notice tone="calm" title={t('settings.restarting.title')}>
         {t('settings.restarting.text')}
+        <StartingProcesses />
       </Notice>
     );
   if (!last?.problem) return null;
@@ -79,8 +93,6 @@ export function SettingsDifference({ entries }: DifferenceProps) {
 
 export type SettingsState = Awaited<ReturnType<typeof api.settings.state.query>>;
 export type SettingsEntry = SettingsState['entries'][number];
-
-const POLL_MS = 1_000;
 
 /** This gateway's settings, polled during the restart that follows a change. */
 export function useSettings() {

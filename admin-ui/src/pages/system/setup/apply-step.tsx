@@ -16,6 +16,7 @@ import { AlertList } from '../alerts/alert-text.tsx';
 import {
   RestartNotice,
   SettingsDifference,
+  StartingProcesses,
   useSettings,
   useTrackSettingsChange,
 } from '../settings/settings-change.tsx';
@@ -138,7 +139,12 @@ export function ApplyStep({ state, onNext }: StepProps) {
         maw={560}
       />
       {settings && <RestartNotice state={settings} />}
-      {apply.isPending && <Notice tone="calm">{t('setup.working')}</Notice>}
+      {apply.isPending && (
+        <Notice tone="calm">
+          {t('setup.working')}
+          <StartingProcesses />
+        </Notice>
+      )}
       {outcome === 'written' && (
         <Notice tone="warn">{t('record.needsRestart', { detail: apply.data?.problem ?? '' })}</Notice>
       )}

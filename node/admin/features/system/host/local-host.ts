@@ -48,6 +48,7 @@ export async function readMachineState(
     processes: processes.map(({ name, state }) => ({
       name,
       isUp: state === 'ready',
+      isStarting: state === 'starting',
       sinceMs: state === 'ready' ? (readLockHolder(layout.root, name)?.sinceMs ?? null) : null,
     })),
     isSupervised: createSupervisorClient(layout).isAvailable(),

@@ -123,8 +123,8 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
     do {
       await sleep(POLL_MS);
       const current = await readRemoteProcess(node, before.name);
-      if (current?.state === 'ready' && current.sinceMs !== before.sinceMs) return {};
-      if (current?.state === 'starting') deadlineMs = performance.now() + REMOTE_ACTION_TIMEOUT_MS;
+      if (current?.isUp && current.sinceMs !== before.sinceMs) return {};
+      if (current?.isStarting) deadlineMs = performance.now() + REMOTE_ACTION_TIMEOUT_MS;
     } while (performance.now() < deadlineMs);
     return null;
   }

@@ -70,6 +70,8 @@ export interface MachineState {
   readonly processes: readonly {
     readonly name: ProcessName;
     readonly isUp: boolean;
+    /** It is not up yet, and the gateway is waiting for it. Absent if the host runs an older version. */
+    readonly isStarting?: boolean;
     readonly sinceMs: number | null;
   }[];
   /** If false, each process is a separate unit that the service manager restarts. */

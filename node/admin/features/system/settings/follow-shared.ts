@@ -31,7 +31,7 @@ import { isMember } from './plan-change.ts';
 import { withoutPasswords } from './settings-entries.ts';
 import type { ApplyState } from './settings-types.ts';
 
-/** How long to wait for each preceding gateway, in case its admin server stays down. */
+/** How long to wait for each preceding gateway, in case its admin server stays down. A restart always ends, and does not count. */
 const TURN_TIMEOUT_MS = MINUTE_MS;
 const UNKNOWN_PROBLEM = 'A process did not start. The log says why.';
 
@@ -106,8 +106,12 @@ export function createSharedFollower(deps: SharedFollowerDeps) {
     const sortKey = (name: string): string => (name === last?.gateway ? '' : name);
     const peers = await deps.queryPeers();
     const precedingPeers = peers.filter(({ name }) => sortKey(name) < sortKey(settings.node));
+    if (peers.some(({ progress }) => progress?.state === 'restarting')) {
+      waitingSinceMs = null;
+      return false;
+    }
     const mustWait =
-      peers.some(({ progress }) => progress === null || progress.state === 'restarting') ||
+      peers.some(({ progress }) => progress === null) ||
       precedingPeers.some(({ progress }) => progress?.revision !== revision || progress.state === 'waiting');
     waitingSinceMs ??= performance.now();
     return !mustWait || performance.now() - waitingSinceMs > TURN_TIMEOUT_MS * (precedingPeers.length + 1);

@@ -12,6 +12,7 @@ import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
+import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { ENTRY_NAMES, getManagingRole } from '#node/platform/config/declared-settings.ts';
 import { canWriteSettings, draftSettings, settingsFilePath } from '#node/platform/config/edit-settings.ts';
 import type { ManagingRole } from '#node/platform/config/editable.ts';
@@ -82,6 +83,7 @@ export function settingsService(
 ) {
   const { settings, ledger } = deps;
   const { follower } = cluster;
+  const supervisor = createSupervisorClient(deps.layout);
   const sharing = createSettingsSharing(deps, applier, cluster);
 
   async function buildPlan(changes: readonly RequestedChange[]): Promise<ChangePlan> {
@@ -126,6 +128,7 @@ export function settingsService(
           ? { atMs: ownChange.atMs, entries: ownChange.entries, problem }
           : fileChange,
         isRestarting: progress.state === 'restarting' || (progress.state === 'waiting' && ownChange !== null),
+        starting: (await supervisor.progress()).starting.map(({ name }) => name),
         isMember: isMember(settings),
       };
     },

@@ -41,6 +41,8 @@ export interface SettingsState {
   readonly last: LastChange;
   /** Whether a change is being applied, with or without a restart. */
   readonly isRestarting: boolean;
+  /** The processes that the gateway is waiting for, because they are still starting. */
+  readonly starting: readonly string[];
   /** Whether this gateway belongs to a cluster, which can share settings. */
   readonly isMember: boolean;
 }
