@@ -95,13 +95,13 @@ export function createSettingsApplier(deps: ServiceDeps, pseudonymize: AddressRe
     const isUndone = change?.entries.every(({ name, before }) => currentValues.get(name) === before);
     if (isUndone && change?.problem === null) await recordRollback(formatRestartProblem(lastRestart));
   }
-  const watchRestart = (): void =>
-    void awaitRestart()
+  const watchRestart = (): Promise<void> =>
+    awaitRestart()
       .catch((error: Error) => log.error({ error: error.message }, 'the result of the restart is unknown'))
       .finally(() => {
         isBusy = false;
       });
-  watchRestart();
+  void watchRestart();
 
   const writeFile = (draft: SettingsDraft): Promise<SettingsOutcome> =>
     withOwnEdit(deps, draft, () => writeAndReload(draft));
@@ -160,7 +160,9 @@ export function createSettingsApplier(deps: ServiceDeps, pseudonymize: AddressRe
     try {
       return await work();
     } finally {
-      watchRestart();
+      const watching = watchRestart();
+      // The caller's next change must not find this one still running, unless this process is about to restart.
+      if (!(await supervisor.lastRestart())?.webFollows) await watching;
     }
   }
 

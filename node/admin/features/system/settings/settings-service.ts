@@ -8,7 +8,6 @@ import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
 import { builtInServerName } from '#domain/partners/webmail/built-in-server.ts';
 import { requireOtherCopy } from '#node/admin/features/partners/webmail/only-copy.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
@@ -165,8 +164,6 @@ export function settingsService(
         throw new AdminRefusal('conflict', 'settings.changed');
       if (!request.mayStrandMailboxes) await guardMailboxes(deps, plan);
       const overridden = await loadOverrides(plan);
-      // The client repeats a confirmed change at once, when the applier would still be busy.
-      if (plan.values.length > 0) checkLogFormatFor(deps, 'SharedSettingsChanged');
       const outcome = await applier.apply(plan, actor);
       return plan.requested.length > 0 ? { ...outcome, overridden } : outcome;
     },
