@@ -14,7 +14,7 @@ import { releaseMemoryWhenIdle, STARTUP_CHECK_INTERVALS_MS } from '#node/platfor
 import { createProcessLog, writeLogLine } from '#node/platform/runtime/log.ts';
 import type { ProcessContext, RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { shareSchemaTraits } from '#node/platform/runtime/schema-traits.ts';
-import { beginStartUp, beginWait } from '#node/platform/runtime/start-status.ts';
+import { beginStartUp, beginWait, type StartStatus } from '#node/platform/runtime/start-status.ts';
 import { isOrphaned, isSupervised, STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
 import { claimProcess, DataFolderInUseError } from './claim-data-folder.ts';
 import { isLocked, readLockHolder, recordReload } from './process-lock.ts';
@@ -103,7 +103,8 @@ async function startProcess(
   });
   const settings = (await link?.settings) ?? (await createSettingsReader(name, args))();
   const context = createContext(name, settings);
-  const endStartUp = beginStartUp((status) => void link?.report({ status }));
+  const reportStatus = (status: StartStatus): void => void link?.report({ status });
+  const endStartUp = beginStartUp(reportStatus);
   // A process with the permission model may not read the marker, and cannot work without `ledger` anyway.
   if (!supervised && !process.permission && name !== 'webmail' && isWebmailOnly(context.layout))
     throw new SettingsError(`This machine is in webmail-only mode, and does not run ${name}.`);
@@ -131,7 +132,10 @@ async function startProcess(
   });
   stop = stopOnSignals(running, context);
   endStartUp();
-  link?.onReload(async (next) => link.report(await reloadProcess(name, running, context, next)));
+  link?.onReload(async (next) => {
+    const endReload = beginStartUp(reportStatus);
+    await link.report(await reloadProcess(name, running, context, next).finally(endReload));
+  });
   void link?.report('ready');
   releaseMemoryWhenIdle(STARTUP_CHECK_INTERVALS_MS);
 }

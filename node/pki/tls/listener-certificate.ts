@@ -7,7 +7,6 @@
  */
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
@@ -17,6 +16,7 @@ import { formatSettingLocation } from '#node/platform/config/start-problem.ts';
 import { readIfExists, readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
+import { beginWait } from '#node/platform/runtime/start-status.ts';
 import { type ServerCertificate, watchCertificate } from './certificate-folder.ts';
 import { certificatesByHost, hostCertificatesPath, parseHostCertificates } from './host-certificates.ts';
 import { sharedCertificatePath } from './shared-certificate-file.ts';
@@ -49,9 +49,7 @@ type Sources = Readonly<Record<'files' | 'shared' | 'ownCa', ServerCertificate |
 type TlsSection = Parameters<typeof loadConfiguredCertificate>[1];
 
 const POLL_MS = 3000; // An operator who uploads a certificate checks at once whether it is served.
-const FIRST_POLL_MS = 100;
 const NOTICE_AFTER_MS = 30_000; // The first start has created the CA by then.
-const ISSUE_TIMEOUT_MS = 90_000; // It takes seconds. After two idle minutes, the supervisor would not know the cause.
 
 /** `createTlsContext` must apply the server's other TLS options too. */
 export function createSniCallback(
@@ -102,24 +100,14 @@ export async function loadListenerCertificate(
     currentSettings = nextSettings;
   }
 
-  /** Resolves once there is a certificate. `receive` does not wait, and accepts mail without STARTTLS meanwhile. */
-  async function followOwnCa(timeoutMs: number): Promise<void> {
+  function followOwnCa(): void {
     const folder = findOwnCaFolder(currentSettings, layout, section);
-    if (folder === null) {
-      stopWatchingOwnCa?.();
-      stopWatchingOwnCa = null;
+    if (folder !== null) {
+      stopWatchingOwnCa ??= watchCertificate(folder, log, (ownCa) => update({ ownCa }));
       return;
     }
-    stopWatchingOwnCa ??= watchCertificate(folder, log, (ownCa) => update({ ownCa }));
-    const notice = setTimeout(
-      () => log.warn({}, 'waiting for a certificate from the built-in CA'),
-      NOTICE_AFTER_MS,
-    );
-    const deadlineMs = performance.now() + timeoutMs;
-    const isWaiting = (): boolean => section !== 'receive' && availableCertificates().length === 0;
-    while (isWaiting() && performance.now() < deadlineMs) await sleep(FIRST_POLL_MS);
-    clearTimeout(notice);
-    if (isWaiting()) throw new SettingsError(`${section}.tls: the built-in CA has not issued a certificate`);
+    stopWatchingOwnCa?.();
+    stopWatchingOwnCa = null;
   }
 
   const stopFunctions: (() => void)[] = [];
@@ -145,7 +133,11 @@ export async function loadListenerCertificate(
       const text = readTextIfExists(hostCertificatesPath(layout, section));
       if (text !== hosts.text) hosts = { text, byName: certificatesByHost(parseHostCertificates(text)) };
     });
-  await followOwnCa(Number.POSITIVE_INFINITY);
+  const initialFolder = findOwnCaFolder(settings, layout, section);
+  // `receive` does not wait, and accepts mail without STARTTLS meanwhile.
+  if (initialFolder !== null && section !== 'receive' && availableCertificates().length === 0)
+    update({ ownCa: await awaitOwnCaCertificate(initialFolder, log) });
+  followOwnCa();
 
   const selectForName: CertificateForName = (name) => {
     const hostCertificate = hosts.byName.get(name.toLowerCase());
@@ -168,17 +160,34 @@ export async function loadListenerCertificate(
       if (inUse !== initial) listener(inUse); // It changed while the server was starting.
     },
     async reload(next) {
-      const ownCa = findOwnCaFolder(next, layout, section) ? sources.ownCa : null;
+      const folder = findOwnCaFolder(next, layout, section);
+      let ownCa = folder === null ? null : sources.ownCa;
+      if (folder !== null && stopWatchingOwnCa === null) ownCa = await awaitOwnCaCertificate(folder, log);
       const files = isSameFiles(next, currentSettings, section) ? sources.files : loadFiles(next);
       switched = undefined;
       update({ files, ownCa }, next);
-      await Promise.all([switched, followOwnCa(ISSUE_TIMEOUT_MS)]);
+      followOwnCa();
+      await switched;
     },
     stop() {
       for (const stop of stopFunctions) stop();
       stopWatchingOwnCa?.();
     },
   };
+}
+
+/** Has no time limit. The supervisor notices if the CA makes no progress. */
+async function awaitOwnCaCertificate(folder: string, log: Log): Promise<ServerCertificate> {
+  const description = 'a certificate from the built-in CA';
+  const endWait = beginWait(description);
+  const notice = setTimeout(() => log.warn({}, `waiting for ${description}`), NOTICE_AFTER_MS);
+  const { promise, resolve } = Promise.withResolvers<ServerCertificate>();
+  const stopWatching = watchCertificate(folder, log, resolve);
+  const certificate = await promise;
+  stopWatching();
+  clearTimeout(notice);
+  endWait();
+  return certificate;
 }
 
 /** A bad renewal of unchanged files must not fail a change of other settings. */

@@ -15,7 +15,7 @@ const waits: string[] = [];
 
 export const isStarting = (): boolean => listener !== null;
 
-/** Marks the beginning of start-up. Returns a function that marks its end. */
+/** Marks the beginning of start-up, or of a reload. Returns a function that marks its end. */
 export function beginStartUp(onStatus: (status: StartStatus) => void): () => void {
   listener = onStatus;
   return () => {

@@ -258,7 +258,7 @@ it("the built-in CA's certificate replaces an uploaded one", async () => {
     await duringSmtpSession(() =>
       gateway.admin.mutate('serverCertificates.useOwnAuthority', { server, reason: 'test' }),
     );
-    await soon(async () => !(await offersTls(server)));
+    assert.equal(await offersTls(server), false, server);
     assert.ok(await offersTls(server, { isVerified: false }), server);
   }
 });
