@@ -60,7 +60,7 @@ export function createSharedFollower(deps: SharedFollowerDeps) {
   let failure: { revision: number; problem: string } | null = null;
   let waitingSinceMs: number | null = null;
   let hasAttemptedRestart = false;
-  /** Set if the settings are written, but there is no supervisor to restart the processes. */
+  /** Set if the settings are written but not in effect, for example because there is no supervisor. */
   let restartAdvice = '';
 
   const save = (file: SharedFile): void => writeDurable(layout.sharedSettings, formatSharedFile(file));
@@ -127,8 +127,8 @@ export function createSharedFollower(deps: SharedFollowerDeps) {
       path: layout.sharedSettings,
       text: formatSharedFile(markFailed('')),
     });
-    if (result.kind === 'unsupervised') restartAdvice = result.problem;
-    else if (result.kind === 'refused') save(markFailed(result.problem));
+    restartAdvice = result.kind === 'unsupervised' ? result.problem : '';
+    if (result.kind === 'refused') save(markFailed(result.problem));
     markReloaded();
   }
 
@@ -141,7 +141,7 @@ export function createSharedFollower(deps: SharedFollowerDeps) {
   /** This process's predecessor was killed, possibly between saving the file and asking for the restart. */
   async function resumeReload(): Promise<void> {
     const result = await supervisor.reload();
-    if (result.kind === 'unsupervised') restartAdvice = result.problem;
+    restartAdvice = result.kind === 'done' ? formatRestartProblem(result) : result.problem;
     markReloaded();
   }
 

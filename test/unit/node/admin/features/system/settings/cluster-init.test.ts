@@ -78,7 +78,9 @@ function createGateway(text = ROUTES) {
     lastRestart: async () => null,
     async reload() {
       state.reloads++;
-      return state.startProblem ? { kind: 'refused', problem: state.startProblem } : { kind: 'done' };
+      return state.startProblem
+        ? { kind: 'refused', problem: state.startProblem }
+        : { kind: 'done', failed: [] };
     },
   };
   const follower = createSharedFollower({
@@ -177,6 +179,18 @@ it('asks for the restart again if the admin server was killed after saving the s
   await gateway.follower.poll();
   assert.equal(gateway.state.reloads, 1);
   assert.equal((await gateway.follower.progress()).state, 'applied');
+});
+
+it('does not call the settings applied if that restart fails', async () => {
+  const gateway = createGateway();
+  await gateway.init(true);
+  const { revision, values } = await gateway.current();
+  writeDurable(gateway.layout.sharedSettings, formatSharedFile({ revision, values, needsReload: true }));
+  gateway.state.startProblem = 'The port is in use.';
+  await gateway.follower.poll();
+  await gateway.follower.poll();
+  const { state, problem } = await gateway.follower.progress();
+  assert.deepEqual({ state, problem }, { state: 'restart-needed', problem: 'The port is in use.' });
 });
 
 it('raises an alert after the rollback of release 1.0, and records the settings when repeated', async () => {
