@@ -6,6 +6,8 @@ import type { ProcessReport } from './supervisor-link.ts';
 
 /** One crash may be chance, such as the kernel running out of memory. */
 const CRASHES_MAX = 3;
+/** A process that gives up waiting for another one usually succeeds once that is ready. */
+const ABANDONED_WAITS_MAX = 20;
 const NO_STATUS: StartStatus = { text: '', isWaiting: false };
 
 export class PendingStart {
@@ -21,6 +23,7 @@ export class PendingStart {
   readonly #outcome = Promise.withResolvers<void>();
   #lastProgress = '';
   #crashes = 0;
+  #abandonedWaits = 0;
   #crashMessage: string | null = null;
 
   constructor(name: ProcessName, getPid: () => number | null) {
@@ -51,8 +54,11 @@ export class PendingStart {
   noteExit({ code, signal }: ExitDetails): void {
     const cause = this.#crashMessage;
     this.#crashMessage = null;
-    // It has given up waiting for another process, and will succeed once that is ready.
-    if (cause === null && code === 1 && this.status.isWaiting) return;
+    if (cause === null && code === 1 && this.status.isWaiting) {
+      this.#abandonedWaits += 1;
+      if (this.#abandonedWaits >= ABANDONED_WAITS_MAX) this.fail(`It is still ${this.status.text}.`);
+      return;
+    }
     this.status = NO_STATUS;
     this.#crashes += 1;
     if (this.#crashes < CRASHES_MAX) return;

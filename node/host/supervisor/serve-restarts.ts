@@ -9,8 +9,9 @@ import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import { readLockHolder } from './process-lock.ts';
 import { isProcessEnabled, PROCESS_NAMES, type ProcessName } from './process-table.ts';
-import { findSettingsEffect, type SettingsEffect } from './settings-effect.ts';
+import { confirmsReloads, findSettingsEffect, type SettingsEffect } from './settings-effect.ts';
 import type { StartMonitor } from './start-monitor.ts';
 import type { SupervisedProcess } from './supervised-process.ts';
 import type {
@@ -50,12 +51,24 @@ function createRestarter(
   const { processes, monitor } = supervisor;
   const runningSettings = new Map(PROCESS_NAMES.map((name) => [name, initialSettings]));
 
-  function findEffect(name: ProcessName, settings: Settings): SettingsEffect {
+  const knownVersions = new Set([initialSettings.fileVersion]);
+
+  /** After a crash, a process reads the file itself, with any edits that were never reloaded. */
+  function hasUnknownSettings(name: ProcessName): boolean {
+    const version = readLockHolder(layout.root, name)?.settingsVersion;
+    return version !== undefined && !knownVersions.has(version);
+  }
+
+  function findEffect(name: ProcessName, settings: Settings, retriesFailed: boolean): SettingsEffect {
     const child = processes.get(name);
     if (!isProcessEnabled(name, settings, layout)) return child?.isSupervised() ? 'restart' : 'none';
     if (!child?.isSupervised()) return 'restart';
     const effect = findSettingsEffect(name, runningSettings.get(name) ?? initialSettings, settings);
-    return effect === 'reload' && !child.canReload(settings) ? 'restart' : effect;
+    if (!child.isUp()) return effect !== 'none' || retriesFailed ? 'restart' : 'none';
+    if (effect === 'restart' || hasUnknownSettings(name)) return 'restart';
+    // Even without a change, because the process may have rejected the previous settings.
+    if (effect === 'none' && !confirmsReloads(name)) return 'none';
+    return child.canReload(settings) ? 'reload' : 'restart';
   }
 
   return {
@@ -65,10 +78,12 @@ function createRestarter(
       if (settings.data !== layout.root)
         throw new Error('data: another data folder needs a restart of the whole gateway, on its machine.');
       supervisor.useSettings(settings);
+      knownVersions.add(settings.fileVersion);
       return settings;
     },
-    findOutdated(settings: Settings): Selection {
-      const byEffect = Object.groupBy(PROCESS_NAMES, (name) => findEffect(name, settings));
+    /** `retriesFailed` includes the processes that are down although the change does not concern them. */
+    findOutdated(settings: Settings, retriesFailed = false): Selection {
+      const byEffect = Object.groupBy(PROCESS_NAMES, (name) => findEffect(name, settings, retriesFailed));
       return { names: byEffect.restart ?? [], reloaded: byEffect.reload ?? [] };
     },
     reloadProcesses(names: readonly ProcessName[], settings: Settings): Promise<FailedStart[]> {
@@ -193,7 +208,9 @@ export async function serveRestarts(
             return { names: [name], reloaded: [] };
           throw new Error(`This gateway has no process ${name}.`);
         }),
-      reload: ({ wayBack: rollback }) => enqueue(findOutdated, rollback ?? undefined),
+      // A process that was down anyway must not cause a rollback, but a plain reload reports it.
+      reload: ({ wayBack: rollback }) =>
+        enqueue((settings) => findOutdated(settings, !rollback), rollback ?? undefined),
       last: () => lastReport,
       progress: () => ({ isRestarting: openRequests > 0, starting: supervisor.monitor.listProgress() }),
     },

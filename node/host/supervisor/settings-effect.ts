@@ -1,6 +1,6 @@
 /** What a change of the settings means for a running process. */
 import { isDeepStrictEqual } from 'node:util';
-import { withoutLiveSettings } from '#node/platform/config/live-settings.ts';
+import { METADATA_KEYS, withoutLiveSettings } from '#node/platform/config/live-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ProcessName } from './process-table.ts';
 
@@ -23,6 +23,7 @@ const SETTINGS_READ_BY: Partial<Record<ProcessName, readonly (keyof Settings)[]>
 const CLUSTER_SETTINGS_READERS: readonly ProcessName[] = ['protect', 'web'];
 
 function isReadBy(name: ProcessName, key: keyof Settings): boolean {
+  if (METADATA_KEYS.includes(key)) return false;
   return (
     SETTINGS_READ_BY[name]?.includes(key) ?? (key !== 'cluster' || CLUSTER_SETTINGS_READERS.includes(name))
   );
@@ -33,6 +34,10 @@ function differFor(name: ProcessName, before: Partial<Settings>, after: Partial<
   return allKeys.some((key) => isReadBy(name, key) && !isDeepStrictEqual(before[key], after[key]));
 }
 
+/** Whether it reads live settings, and must confirm every change. */
+export const confirmsReloads = (name: ProcessName): boolean =>
+  name === 'webmail' || SETTINGS_READ_BY[name] === undefined;
+
 export function findSettingsEffect(name: ProcessName, before: Settings, after: Settings): SettingsEffect {
   // Log forwarding to syslog needs a restart, which for `hsm` is not worth typing the PIN again.
   if (name !== 'hsm' && !before.logs.syslog && after.logs.syslog) return 'restart';
@@ -40,7 +45,5 @@ export function findSettingsEffect(name: ProcessName, before: Settings, after: S
   const isBuiltInWebmail = name === 'webmail' && (after.webmail?.builtIn || after.hasDemoWebmail);
   if (isBuiltInWebmail && before.cluster.peer.address !== after.cluster.peer.address) return 'restart';
   if (differFor(name, withoutLiveSettings(before), withoutLiveSettings(after))) return 'restart';
-  // Even without a change, because the process may have rejected `before`, or have read the file itself after a crash.
-  if (name === 'webmail' || SETTINGS_READ_BY[name] === undefined) return 'reload';
   return differFor(name, before, after) ? 'reload' : 'none';
 }

@@ -26,6 +26,8 @@ const STABLE_AFTER_MS = 60_000;
 export interface SupervisedProcess {
   /** Whether it is running or waiting to be restarted. */
   isSupervised(): boolean;
+  /** Whether it has reported that it is ready, and is still running. */
+  isUp(): boolean;
   getPid(): number | null;
   /** Resolves the first time it is ready, however long that takes. */
   readonly ready: Promise<void>;
@@ -132,6 +134,7 @@ export function createSupervisedProcess(
 
   return {
     isSupervised: () => isSupervised,
+    isUp: () => currentRun?.isUp() ?? false,
     getPid,
     ready: ready.promise,
     start(initialSettings) {

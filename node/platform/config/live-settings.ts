@@ -20,7 +20,7 @@ const LIVE_SETTINGS: readonly Path[] = [
 ];
 
 /** These describe the settings, and change with them. */
-const METADATA_KEYS: readonly (keyof Settings)[] = ['ignored', 'warnings', 'shared', 'fileVersion'];
+export const METADATA_KEYS: readonly (keyof Settings)[] = ['ignored', 'warnings', 'shared', 'fileVersion'];
 
 const PATHS = [...LIVE_SETTINGS, ...METADATA_KEYS.map((key): Path => [key])];
 

@@ -7,6 +7,8 @@ import { it } from 'node:test';
 import { pino } from 'pino';
 import { guardDemoMode } from '#node/host/supervisor/demo-guard.ts';
 import { PendingStart } from '#node/host/supervisor/pending-start.ts';
+import { takeLock } from '#node/host/supervisor/process-lock.ts';
+import { isProcessEnabled, PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
 import { serveRestarts } from '#node/host/supervisor/serve-restarts.ts';
 import { StartMonitor } from '#node/host/supervisor/start-monitor.ts';
 import type { SupervisedProcess } from '#node/host/supervisor/supervised-process.ts';
@@ -78,4 +80,66 @@ it('keeps the new settings instead of those of demo mode if real mail has arrive
     [undone, failed, readFileSync(path, 'utf8')],
     [false, [{ name: 'receive', problem: 'port in use' }], live],
   );
+});
+
+/** A gateway whose processes are up, except for `down`, which also fails to start. */
+async function serveGateway(t, down: ProcessName | null) {
+  const layout = createLayout(t);
+  const path = join(layout.root, 'sealgate.yaml');
+  const write = (text: string) =>
+    writeFileSync(path, `data: ${layout.root}\nwebmail: {builtIn: true}\n${text}`);
+  write('');
+  const readSettings = () => loadSettings(path, undefined);
+  const settle = (name: ProcessName) => {
+    const start = new PendingStart(name, () => null);
+    start.noteReport(name === down ? { problem: 'broken' } : 'ready');
+    return start;
+  };
+  const settings = readSettings();
+  const createProcess = (name: ProcessName) => ({
+    isSupervised: () => true,
+    isUp: () => name !== down,
+    canReload: () => name !== down,
+    start: () => settle(name),
+    reload: () => settle(name),
+    stop: async () => {},
+  });
+  const enabled = PROCESS_NAMES.filter((name) => isProcessEnabled(name, settings, layout));
+  const server = await serveRestarts(
+    { settings, layout, log: pino({ level: 'silent' }) },
+    {
+      processes: new Map(enabled.map((name) => [name, createProcess(name)])),
+      monitor: new StartMonitor(new Map()),
+      started: Promise.resolve(),
+      readSettings,
+      useSettings() {},
+    },
+  );
+  const client = createIpcClient(layout.supervisorSocket);
+  t.after(() => {
+    client.close();
+    return server.close();
+  });
+  return { layout, path, write, reload: (wayBack?) => client.call<RestartReport>('reload', { wayBack }) };
+}
+
+it('does not roll back a change for a process that was down anyway', async (t) => {
+  const { path, write, reload } = await serveGateway(t, 'webmail');
+  const text = readFileSync(path, 'utf8');
+  write('send: {routes: [{domain: partner.example, host: mx.partner.example, tls: verified}]}');
+  const { undone, failed, restarted } = await reload({ path, text });
+  assert.deepEqual({ undone, failed, restarted }, { undone: false, failed: [], restarted: [] });
+});
+
+it('reports a process that is down at every plain reload', async (t) => {
+  const { reload } = await serveGateway(t, 'keys');
+  for (const attempt of ['first', 'second'])
+    assert.deepEqual((await reload()).failed, [{ name: 'keys', problem: 'broken' }], attempt);
+});
+
+it('restarts a process that has read an edit which was then reverted', async (t) => {
+  const { layout, reload } = await serveGateway(t, null);
+  assert.deepEqual((await reload()).restarted, []);
+  takeLock(layout.root, 'receive', true, 'the version with the edit');
+  assert.deepEqual((await reload()).restarted, ['receive']);
 });

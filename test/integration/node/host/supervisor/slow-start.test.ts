@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { pino } from 'pino';
+import { PendingStart } from '#node/host/supervisor/pending-start.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import { StartMonitor } from '#node/host/supervisor/start-monitor.ts';
 import { formatProgress } from '#node/host/supervisor/start-progress.ts';
@@ -112,6 +113,17 @@ it('names the cause of a crash loop', async (t) => {
     { name: 'fetch', problem: 'It crashed 3 times while starting: the disk is on fire' },
     { name: 'render', problem: 'It crashed 3 times while starting: it was killed by SIGKILL' },
   ]);
+});
+
+it('gives up on a process that keeps abandoning its wait, whatever progress it reports in between', () => {
+  const start = new PendingStart('web', () => null);
+  for (let run = 0; run < 20; run++) {
+    assert.equal(start.problem, undefined);
+    start.noteReport({ status: { text: `read ${run} events`, isWaiting: false } });
+    start.noteReport({ status: { text: 'waiting for the keys', isWaiting: true } });
+    start.noteExit({ code: 1 });
+  }
+  assert.equal(start.problem, 'It is still waiting for the keys.');
 });
 
 it('does not wait for a process whose ledger has failed', async (t) => {
