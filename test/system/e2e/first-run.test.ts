@@ -288,7 +288,7 @@ describe('the first run', () => {
     await page.getByRole('dialog').getByRole('textbox').last().fill('another port');
     if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, 'settings-change.png') });
     await press('Save and restart');
-    await sees(/failed to start with CRL distribution point.*in use by another program/);
+    await sees(/in use by another program.*Changed on .*CRL distribution point/);
     await look('settings');
     assert.deepEqual(faults, []);
   });

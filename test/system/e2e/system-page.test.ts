@@ -140,4 +140,20 @@ describe('the system pages', () => {
     await page.getByRole('link', { name: 'Edit the setting' }).click();
     await page.getByRole('dialog', { name: /PDF reply portal/ }).waitFor();
   });
+
+  it('lead to HTTPS after the first certificate of the admin UI, without an error', async () => {
+    fakeServerCertificates(stage.web);
+    await page.goto(`${stage.web.url}/system/certificates`);
+    await page.getByRole('button', { name: 'Upload', exact: true }).first().click();
+    await page
+      .locator('input[type=file]')
+      .setInputFiles({ name: 'a.p12', mimeType: 'text/plain', buffer: Buffer.from('a') });
+    await confirm('Install');
+    await page.route(/serverCertificates\.list/, (route) => route.abort());
+    await page.getByRole('button', { name: 'Upload', exact: true }).first().waitFor({ state: 'detached' });
+    const link = page.getByRole('link', { name: 'Sign in again over HTTPS' });
+    assert.equal(await link.getAttribute('href'), `${stage.web.url.replace('http:', 'https:')}/`);
+    assert.deepEqual(await page.locator('.sg-notice[role=alert]').allInnerTexts(), []);
+    await stage.shot('https');
+  });
 });

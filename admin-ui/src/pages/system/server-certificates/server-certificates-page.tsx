@@ -1,6 +1,6 @@
 /** The HTTPS and STARTTLS certificates, shared and local, with the source of each and the methods for replacing it. */
 
-import { Checkbox, FileInput, Group, PasswordInput, Text } from '@mantine/core';
+import { Anchor, Checkbox, FileInput, Group, PasswordInput, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -40,23 +40,35 @@ export function ServerCertificatesPage() {
   const [dialog, setDialog] = useState<{ row: ServerRow; method: CertificateMethod } | null>(null);
   const [hasSwitchedToHttps, setHasSwitchedToHttps] = useState(false);
   const query = useQuery(trpc.serverCertificates.list.queryOptions(undefined, { refetchInterval: POLL_MS }));
+  const httpsAddress = `https://${location.host}/`;
+  // The gateway has stopped serving HTTP, so this page can load nothing more.
+  const isLeftBehind = hasSwitchedToHttps && query.failureCount > 0;
   return (
     <>
       <PageHeader title={t('servers.title')} lead={t('servers.lead')} />
       {hasSwitchedToHttps && (
-        <Notice tone="calm">{t('servers.byHttps', { address: `https://${location.host}/` })}</Notice>
+        <Notice tone="calm">
+          {t('servers.byHttps', { address: httpsAddress })}{' '}
+          <Anchor size="sm" underline="always" href={httpsAddress}>
+            {t('servers.continueByHttps')}
+          </Anchor>
+        </Notice>
       )}
-      <QueryResult query={query}>
-        {({ rows, hosts }) =>
-          [...rows, ...hosts.map((host) => ({ ...NO_LOCAL_CERTIFICATE, ...host }))].map((row: ServerRow) => (
-            <ServerCard
-              key={`${row.server} ${row.host}`}
-              row={row}
-              onMethod={(method) => setDialog({ row, method })}
-            />
-          ))
-        }
-      </QueryResult>
+      {!isLeftBehind && (
+        <QueryResult query={query}>
+          {({ rows, hosts }) =>
+            [...rows, ...hosts.map((host) => ({ ...NO_LOCAL_CERTIFICATE, ...host }))].map(
+              (row: ServerRow) => (
+                <ServerCard
+                  key={`${row.server} ${row.host}`}
+                  row={row}
+                  onMethod={(method) => setDialog({ row, method })}
+                />
+              ),
+            )
+          }
+        </QueryResult>
+      )}
       {dialog && (
         <ServerCertificateDialog
           {...dialog}

@@ -18,11 +18,13 @@ const POLL_MS = 1_000;
 /** The processes that the gateway is waiting for. Polls for as long as it is shown. */
 export function StartingProcesses() {
   const { t } = useTranslation();
-  const { data, isError } = useQuery(
+  const { data, failureCount } = useQuery(
     trpc.settings.state.queryOptions(undefined, { refetchInterval: POLL_MS }),
   );
-  if (isError || !data?.starting.length) return null;
-  const names = data.starting.map((name) => t(`process.${name}`)).join(', ');
+  // The admin server restarts last, and cannot report that itself.
+  const starting = failureCount > 0 ? ['web'] : (data?.starting ?? []);
+  if (starting.length === 0) return null;
+  const names = starting.map((name) => t(`process.${name}`)).join(', ');
   return <div>{t('settings.restarting.waitingFor', { names })}</div>;
 }
 
