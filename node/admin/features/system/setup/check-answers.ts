@@ -4,7 +4,9 @@ import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { Answers } from '#domain/admin/setup/first-run.ts';
 import { Lock } from '#domain/kernel/lock.ts';
+import { readPairingOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';
 import type { FetchPort, RecordType } from '#node/platform/fetch/port.ts';
@@ -73,8 +75,9 @@ async function checkDomain(deps: CheckDeps, domain: string, gateways: readonly s
 /** Opens the port briefly. A port that the gateway itself holds counts as free, since it is released when the settings change. */
 function probePort(settings: Settings, host: string, port: number): Promise<Finding> {
   const name = formatServerName({ host, port });
+  const demoWebmail = settings.hasDemoWebmail ? readPairingOffer(dataLayout(settings.data)) : null;
   const isOwnPort =
-    [...settings.receive.listeners, settings.web.crl, settings.webmail].some(
+    [...settings.receive.listeners, settings.web.crl, settings.webmail, demoWebmail].some(
       (listener) => listener?.port === port,
     ) ||
     (settings.tryOut && port === WEBMAIL_PORT);
