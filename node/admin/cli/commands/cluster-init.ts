@@ -27,17 +27,17 @@ export const initCommand = command({
     const plan = isMember ? [] : await api.cluster.plan.query();
     console.error(
       isMember
-        ? 'the cluster exists; completing its settings'
+        ? 'the cluster already exists; checking its settings'
         : `creating the cluster's certificates${external ? '' : ' and starting etcd'}`,
     );
     const shared = await api.cluster.init.mutate({ keepSettings, reason }).catch(adviseRepeating);
-    console.error('the cluster and its failover settings are recorded; applying them');
+    if (!isMember) console.error('the cluster and its failover settings are recorded; applying them');
     const problem = await awaitSettings(api);
     const isFileRestored = shared?.outcome.kind === 'put-back';
     const isDone = problem === '' && !isFileRestored;
     print(
       { plan, shared, done: isDone, problem: problem || (shared?.outcome.problem ?? '') },
-      'this gateway is a cluster now; add members with: sealgate cluster token',
+      `this gateway is ${isMember ? 'already a cluster' : 'a cluster now'}; add members with: sealgate cluster token`,
       plan,
       shared && formatSharePlan(shared),
       shouldShare && !shared && 'the settings stay in sealgate.yaml; to share them: sealgate config share',

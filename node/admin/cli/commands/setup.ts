@@ -198,7 +198,7 @@ export const commands: Commands = {
         { ...plan, ...outcome },
         describeSettingsOutcome(outcome),
         'To see which public CAs are trusted for S/MIME, run: sealgate roots',
-        'Recommended: add a second administrator, so that no operator can read mail alone after: sealgate approvals protect on',
+        'Recommended: so that no operator can read mail alone, add a second administrator and run: sealgate approvals protect on',
       );
       return true;
     },
