@@ -56,7 +56,7 @@ export async function runCommand(name: string, command: Command, argv: readonly 
     );
     const api = createApi(waitingForRestarts(client, () => loadProgress(layout)));
     if (!command.ignoresSettings)
-      stopShowingProgress = followProgress(async () => (await loadProgress(layout)).starting, console.error);
+      stopShowingProgress = followProgress(() => loadProgress(layout), console.error);
     const { json } = globals;
     const context: CommandContext = {
       layout,

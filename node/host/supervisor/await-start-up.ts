@@ -13,7 +13,7 @@ export async function awaitStartUp(
   starts: readonly PendingStart[],
 ): Promise<FailedStart[]> {
   const stopFollowing = followProgress(
-    () => monitor.listProgress(),
+    () => ({ starting: monitor.listProgress() }),
     (line) => {
       console.log(line);
       notifySystemd(`STATUS=${line}`, `EXTEND_TIMEOUT_USEC=${EXTEND_TIMEOUT_USEC}`);

@@ -9,6 +9,7 @@ import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { startIpcServer } from '#node/platform/ipc/server.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import { clearPendingRollback, findPendingRollback, savePendingRollback } from './pending-rollback.ts';
 import { readLockHolder } from './process-lock.ts';
 import { isProcessEnabled, PROCESS_NAMES, type ProcessName } from './process-table.ts';
 import { confirmsReloads, findSettingsEffect, type SettingsEffect } from './settings-effect.ts';
@@ -31,7 +32,13 @@ interface Selection {
   readonly reloaded: readonly ProcessName[];
 }
 
-type Select = (settings: Settings) => Selection;
+interface Request {
+  select(settings: Settings): Selection;
+  /** The file to restore if a process fails. */
+  readonly rollback?: Rollback | undefined;
+  /** Without a rollback: the file stays as it is, but the processes return to the settings that they had. */
+  readonly revertsProcesses?: boolean;
+}
 
 interface SupervisorState {
   readonly processes: ReadonlyMap<ProcessName, SupervisedProcess>;
@@ -94,13 +101,13 @@ function createRestarter(
     async restartProcesses(
       names: readonly ProcessName[],
       settings: Settings,
-      failFast = false,
+      { failFast = false, isInFile = true } = {},
     ): Promise<FailedStart[]> {
       for (const name of [...names].reverse()) if (!isClosed()) await processes.get(name)?.stop();
       const enabled = names.filter((name) => !isClosed() && isProcessEnabled(name, settings, layout));
       for (const name of enabled) runningSettings.set(name, settings);
       return monitor.waitFor(
-        enabled.flatMap((name) => processes.get(name)?.start() ?? []),
+        enabled.flatMap((name) => processes.get(name)?.start(isInFile ? undefined : settings) ?? []),
         { failFast },
       );
     },
@@ -119,7 +126,9 @@ export async function serveRestarts(
   const { layout, log } = context;
   let closed = false;
   let openRequests = 0;
+  let isRollingBack = false;
   let lastReport: RestartReport | null = null;
+  let settingsInEffect = context.settings;
   const restarting = new Lock();
   const { read, findOutdated, reloadProcesses, restartProcesses } = createRestarter(
     context,
@@ -149,16 +158,33 @@ export async function serveRestarts(
     }
   }
 
+  /** Null in the same case as `restore`. */
+  function revert(): Settings | null {
+    try {
+      supervisor.useSettings(settingsInEffect);
+      return settingsInEffect;
+    } catch (error) {
+      log.error({ error: (error as Error).message }, 'cannot restore the previous settings');
+      return null;
+    }
+  }
+
+  const isDown = (name: ProcessName): boolean => {
+    const child = supervisor.processes.get(name);
+    return child?.isSupervised() === true && !child.isUp();
+  };
+
   async function restart(
-    select: Select,
+    { select, rollback, revertsProcesses = false }: Request,
     respond: (response: RestartResponse) => void,
-    rollback?: Rollback,
   ): Promise<void> {
     const settings = read();
     // Never write to a path of the caller's choice: the supervisor's user controls what every process runs.
     if (rollback && ![settingsFilePath(context.settings), layout.sharedSettings].includes(rollback.path))
       throw new Error('The rollback file is not the configuration file.');
+    if (rollback) savePendingRollback(context, rollback, settings.fileVersion);
     const { names, reloaded } = select(settings);
+    const downBefore = names.filter(isDown);
     if (names.length > 0) log.warn({ processes: names }, 'restart requested');
     if (reloaded.length > 0) log.info({ processes: reloaded }, 'reloading the settings');
     const restarted = names.filter((name) => isProcessEnabled(name, settings, layout));
@@ -168,51 +194,72 @@ export async function serveRestarts(
       respond(lastReport);
     };
     const failed = await reloadProcesses(reloaded, settings);
-    const mayContinue = (): boolean => failed.length === 0 || !rollback;
+    const mustUndo = (): boolean =>
+      rollback
+        ? failed.length > 0
+        : revertsProcesses && failed.some(({ name }) => !downBefore.includes(name));
     const beforeWeb = names.filter((name) => name !== 'web');
-    if (mayContinue()) failed.push(...(await restartProcesses(beforeWeb, settings, rollback !== undefined)));
-    if (names.includes('web') && mayContinue()) {
+    if (!mustUndo()) failed.push(...(await restartProcesses(beforeWeb, settings, { failFast: !!rollback })));
+    if (names.includes('web') && !mustUndo()) {
       report(failed, { webFollows: true });
       await sleep(RESPONSE_GRACE_MS);
       failed.push(...(await restartProcesses(['web'], settings)));
     }
-    if (failed.length === 0 || !rollback || closed) return report(failed);
-    log.error({ failed }, 'the new settings failed; restoring the previous ones');
-    const previous = restore(rollback);
+    if (closed) return report(failed);
+    if (mustUndo()) log.error({ failed }, 'the new settings failed; restoring the previous ones');
+    const previous = mustUndo() ? (rollback ? restore(rollback) : revert()) : null;
+    clearPendingRollback(layout);
+    if (rollback || revertsProcesses) settingsInEffect = previous ?? settings;
     if (previous === null) return report(failed);
+    isRollingBack = true;
     const outdated = findOutdated(previous);
     failed.push(...(await reloadProcesses(outdated.reloaded, previous)));
-    failed.push(...(await restartProcesses(outdated.names, previous)));
+    failed.push(...(await restartProcesses(outdated.names, previous, { isInFile: !!rollback })));
     report(failed, { undone: true });
   }
 
-  const enqueue = (select: Select, rollback?: Rollback): Promise<RestartResponse> =>
+  const enqueue = (request: Request): Promise<RestartResponse> =>
     new Promise((respond) => {
       openRequests += 1;
       restarting
-        .run(() => supervisor.started.then(() => restart(select, respond, rollback)))
+        .run(() => supervisor.started.then(() => restart(request, respond)))
         .catch((error: Error) => {
           log.error({ error: error.message }, 'restart failed');
           respond({ kind: 'refused', problem: error.message });
         })
         .finally(() => {
           openRequests -= 1;
+          isRollingBack = false;
         });
     });
+
+  const interrupted = findPendingRollback(context);
+  if (interrupted)
+    void enqueue({ select: (settings) => findOutdated(settings, true), rollback: interrupted });
 
   const server = await startIpcServer<SupervisorPort>(layout.supervisorSocket, {
     calls: {
       restart: ({ name }) =>
-        enqueue((settings) => {
-          if (PROCESS_NAMES.includes(name) && isProcessEnabled(name, settings, layout))
-            return { names: [name], reloaded: [] };
-          throw new Error(`This gateway has no process ${name}.`);
+        enqueue({
+          select(settings) {
+            if (PROCESS_NAMES.includes(name) && isProcessEnabled(name, settings, layout))
+              return { names: [name], reloaded: [] };
+            throw new Error(`This gateway has no process ${name}.`);
+          },
         }),
       // A process that was down anyway must not cause a rollback, but a plain reload reports it.
-      reload: ({ wayBack: rollback }) =>
-        enqueue((settings) => findOutdated(settings, !rollback), rollback ?? undefined),
+      reload: ({ wayBack }) =>
+        enqueue({
+          select: (settings) => findOutdated(settings, !wayBack),
+          rollback: wayBack ?? undefined,
+          revertsProcesses: !wayBack,
+        }),
       last: () => lastReport,
-      progress: () => ({ isRestarting: openRequests > 0, starting: supervisor.monitor.listProgress() }),
+      progress: () => ({
+        isRestarting: openRequests > 0,
+        isRollingBack,
+        starting: supervisor.monitor.listProgress(),
+      }),
     },
     onError: (error, method) => log.error({ method, error: (error as Error).message }, 'request failed'),
   });

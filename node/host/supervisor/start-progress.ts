@@ -1,5 +1,7 @@
 /** Shows the progress of a slow start or restart. A quick one shows nothing. */
-import type { ProcessProgress } from './supervisor-client.ts';
+import type { ProcessProgress, SupervisorProgress } from './supervisor-client.ts';
+
+type Progress = Pick<SupervisorProgress, 'starting' | 'isRollingBack'>;
 
 const INTERVAL_MS = 10_000;
 
@@ -14,13 +16,14 @@ export function formatProgress(processes: readonly ProcessProgress[]): string {
 
 /** Calls `show` every ten seconds while a process is starting. Returns a function that stops it. */
 export function followProgress(
-  listProgress: () => readonly ProcessProgress[] | Promise<readonly ProcessProgress[]>,
+  getProgress: () => Progress | Promise<Progress>,
   show: (line: string) => void,
 ): () => void {
   let isStopped = false;
   const timer = setInterval(async () => {
-    const processes = await listProgress();
-    if (!isStopped && processes.length > 0) show(formatProgress(processes));
+    const { starting, isRollingBack } = await getProgress();
+    if (isStopped || starting.length === 0) return;
+    show(`${isRollingBack ? 'Restoring the previous settings. ' : ''}${formatProgress(starting)}`);
   }, INTERVAL_MS).unref();
   return () => {
     isStopped = true;

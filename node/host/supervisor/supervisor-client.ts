@@ -25,6 +25,8 @@ export interface ProcessProgress {
 export interface SupervisorProgress {
   /** A request is in progress. It always ends, because the supervisor notices a crash loop or a hang. */
   readonly isRestarting: boolean;
+  /** The new settings have failed, and the processes are returning to the previous ones. */
+  readonly isRollingBack?: boolean;
   readonly starting: readonly ProcessProgress[];
 }
 
@@ -69,7 +71,8 @@ export interface SupervisorClient {
   restart(name: ProcessName): Promise<RestartResponse>;
   /**
    * Rereads the settings and reloads, restarts, starts or stops the affected processes. With a rollback, the previous file and
-   * settings are restored if any process fails to start, including `web`.
+   * settings are restored if any process fails to start, including `web`. Without one, the processes return to their
+   * previous settings, and the file stays as it is.
    */
   reload(rollback?: Rollback): Promise<RestartResponse>;
   /** Null if there has been none since the supervisor started. */

@@ -9,6 +9,7 @@ import { createSyncHandler, delegateSyncs, type SyncPort } from '#node/platform/
 import { createIpcClient, IpcError } from '#node/platform/ipc/client.ts';
 import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import { isSupervised } from '#node/platform/runtime/started-by.ts';
 import { waitFor } from '#node/platform/runtime/wait-for.ts';
 import type { ProcessName } from './process-table.ts';
 
@@ -49,7 +50,7 @@ export async function connectToSyncService({ layout, log }: ProcessContext): Pro
   const client = createIpcClient<SyncServicePort>(layout.syncSocket, null);
   await waitFor(
     log,
-    'the sync service of "sealgate start" or "sealgate run ledger"',
+    isSupervised() ? 'the supervisor' : 'the sync service of "sealgate run ledger"',
     () => client.call('ping', {}),
     (error) => error instanceof IpcError,
     CONNECT_RETRY_MS,

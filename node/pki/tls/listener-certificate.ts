@@ -123,6 +123,15 @@ export async function loadListenerCertificate(
 
   const loadFiles = (from: Settings): ServerCertificate | null =>
     loadConfiguredCertificate(from, section, sources.files ?? undefined);
+  function reloadFiles(next: Settings): ServerCertificate | null {
+    try {
+      return loadFiles(next);
+    } catch (error) {
+      // A bad renewal of unchanged files must not fail a change of other settings.
+      if (isSameFiles(next, currentSettings, section)) return sources.files;
+      throw error;
+    }
+  }
   const loadShared = (): ServerCertificate | null =>
     readSharedCertificate(sharedCertificatePath(layout, section), sources.shared);
   watch(() => update({ files: loadFiles(currentSettings) }));
@@ -163,7 +172,7 @@ export async function loadListenerCertificate(
       const folder = findOwnCaFolder(next, layout, section);
       let ownCa = folder === null ? null : sources.ownCa;
       if (folder !== null && stopWatchingOwnCa === null) ownCa = await awaitOwnCaCertificate(folder, log);
-      const files = isSameFiles(next, currentSettings, section) ? sources.files : loadFiles(next);
+      const files = reloadFiles(next);
       switched = undefined;
       update({ files, ownCa }, next);
       followOwnCa();
@@ -190,7 +199,6 @@ async function awaitOwnCaCertificate(folder: string, log: Log): Promise<ServerCe
   return certificate;
 }
 
-/** A bad renewal of unchanged files must not fail a change of other settings. */
 const isSameFiles = (a: Settings, b: Settings, section: TlsSection): boolean =>
   a[section]?.tlsCertificate === b[section]?.tlsCertificate && a[section]?.tlsKey === b[section]?.tlsKey;
 

@@ -56,6 +56,7 @@ const LAYOUT_FATES: Readonly<Record<LayoutPath, FileFate>> = {
   sharedSettings: PUBLISHED,
   tlsRoots: PUBLISHED,
   downtimeLog: RUNTIME,
+  pendingRollback: RUNTIME,
   liveMarker: withoutBackup(machine('Written again at the first start outside demo mode')),
   sendCas: SHARED_SECRET,
   fetchCas: SHARED_SECRET,

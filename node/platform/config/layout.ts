@@ -25,6 +25,8 @@ function buildPaths(root: string) {
     sharedSettings: path('levels', 'shared-settings.json'),
     /** When the gateway and its processes were down. Written by the supervisor, read by `web`. */
     downtimeLog: path('levels', 'downtime.json'),
+    /** The previous settings, while a change is being applied. */
+    pendingRollback: path('levels', 'rollback.json'),
     /** Exists outside demo mode, and has the time at which that ended, or 0. Written by the supervisor. */
     liveMarker: path('levels', 'live'),
     /** The public roots for TLS. Written by `web`, read by all. */

@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { promisify } from 'node:util';
@@ -17,6 +17,7 @@ import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { SHARED_CERTIFICATE_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
+import { killAll } from '#test/support/cluster/kill-gateway.ts';
 import { freePort } from '#test/support/free-port.ts';
 import { publishRules } from '#test/support/gateway/dkim-stage.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';
@@ -282,9 +283,9 @@ it('a reload fails for as long as a server cannot use its certificate', async ()
   Object.assign(settings.webmail, { tlsCertificate: missing, tlsKey: missing });
   writeFileSync(gateway.settingsFile, stringify(settings));
   for (const attempt of ['first', 'second']) {
-    const { code, out } = await run('config', 'reload');
+    const { code, err } = await run('config', 'reload');
     assert.equal(code, 1, attempt);
-    assert.match(out, /^webmail: .*missing\.pem does not exist/);
+    assert.match(err, /webmail\.tlsCertificate: .*missing\.pem does not exist/);
   }
   assert.ok(await offersTls('webmail'));
   writeFileSync(gateway.settingsFile, previous);
@@ -323,4 +324,41 @@ it('a reload waits for the restarts that other settings need', async () => {
   assert.match(await expectSuccess(run('config', 'reload')), /^restarted: .*\bweb\b/m);
   const { pending } = await gateway.admin.query<{ pending: string[] }>('settings.state');
   assert.deepEqual(pending, []);
+});
+
+/** Settings in which the outside listener has a port that is in use. */
+function withBusyPort() {
+  const settings = readSettings();
+  settings.receive.listeners[1].port = withoutTls.port;
+  return settings;
+}
+
+it('a reload with a port that is in use leaves the gateway running on its previous settings', async () => {
+  const previous = readFileSync(gateway.settingsFile, 'utf8');
+  writeFileSync(gateway.settingsFile, stringify(withBusyPort()));
+  for (const attempt of ['first', 'second']) {
+    const { code, out } = await run('config', 'reload');
+    assert.equal(code, 1, attempt);
+    assert.match(out, /^receive: .*is in use by another program.*\nThe gateway keeps its previous settings/);
+    await write(`${attempt}@after-reload.example`);
+    await gateway.arrival(`${attempt}@after-reload.example`);
+  }
+  writeFileSync(gateway.settingsFile, previous);
+  assert.equal(await expectSuccess(run('config', 'reload')), 'done; the settings are in effect\n');
+});
+
+it('a failing change is rolled back even if the gateway is killed during it', async () => {
+  const previous = readFileSync(gateway.settingsFile, 'utf8');
+  const listeners = JSON.stringify(withBusyPort().receive.listeners);
+  // A stopped `receive` holds up the change until the kill.
+  process.kill(readLockHolder(gateway.layout.root, 'receive')!.pid, 'SIGSTOP');
+  const changing = run('config', 'set', 'receive.listeners', listeners, '--reason', 'test');
+  await soon(() => existsSync(gateway.layout.pendingRollback));
+  await killAll(gateway);
+  assert.equal((await changing).code, 1);
+  assert.notEqual(readFileSync(gateway.settingsFile, 'utf8'), previous);
+  await gateway.start();
+  assert.equal(readFileSync(gateway.settingsFile, 'utf8'), previous);
+  await write('after-kill@after-reload.example');
+  await gateway.arrival('after-kill@after-reload.example');
 });

@@ -1,19 +1,38 @@
 /** `sealgate config reload`. Whoever may edit `sealgate.yaml` may call the supervisor, so this works while `web` is down. */
+import { accessSync, constants } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandFailed, noGatewayError } from '#node/admin/client/admin-client.ts';
 import { isLocked } from '#node/host/supervisor/process-lock.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
 import { createSupervisorClient, type RestartReport } from '#node/host/supervisor/supervisor-client.ts';
+import { loadConfiguredCertificate, TLS_SECTIONS } from '#node/pki/tls/listener-certificate.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import { SettingsError } from '#node/platform/config/settings-error.ts';
+import { failOn } from '../core/errors.ts';
 import type { Lines } from '../core/output.ts';
 
 const POLL_MS = 250;
 
+/** In the Debian package, only root and the server itself may read its key. */
+function isCertificateHidden(settings: Settings, section: (typeof TLS_SECTIONS)[number]): boolean {
+  const { tlsCertificate, tlsKey } = settings[section] ?? {};
+  try {
+    for (const path of [tlsCertificate, tlsKey]) if (path) accessSync(path, constants.R_OK);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EACCES';
+  }
+}
+
 /** Resolves once every process runs with the file's settings, or has failed to. */
-export async function reloadSettings(layout: Layout): Promise<RestartReport> {
+export async function reloadSettings(settings: Settings, layout: Layout): Promise<RestartReport> {
   const supervisor = createSupervisorClient(layout);
   if (!supervisor.isAvailable() && !PROCESS_NAMES.some((name) => isLocked(layout.root, name)))
     throw noGatewayError(layout);
+  // A server may have to restart before it can read new files, which would end its sessions for nothing.
+  for (const section of TLS_SECTIONS.filter((name) => !isCertificateHidden(settings, name)))
+    await failOn([SettingsError], () => loadConfiguredCertificate(settings, section));
   const response = await supervisor.reload();
   if (response.kind !== 'done') throw new CommandFailed(response.problem);
   let report: RestartReport | null = response;
@@ -25,11 +44,13 @@ export async function reloadSettings(layout: Layout): Promise<RestartReport> {
   return report;
 }
 
-export function describeReload({ restarted, stopped, failed }: RestartReport): Lines {
+export function describeReload({ restarted, stopped, failed, undone }: RestartReport): Lines {
   if (failed.length > 0)
     return [
       failed.map(({ name, problem }) => `${name}: ${problem}`),
-      'The settings are not in effect in these processes. Correct the file, and reload it again.',
+      undone
+        ? 'The gateway keeps its previous settings. Correct the file now, because a process that restarts will read it.'
+        : 'These processes are not running. Correct the problem, and reload the file again.',
     ];
   return [
     restarted.length > 0 && `restarted: ${restarted.join(', ')}`,

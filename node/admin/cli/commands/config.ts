@@ -134,10 +134,10 @@ export const commands: Commands = {
   'config reload': command({
     summary: 'Apply edits of sealgate.yaml, restarting only the processes that need it',
     details:
-      'Routes and certificates need no restart. If a process cannot use the settings, the file stays as it is, and the exit status is 1.',
-    async run({ layout, print }) {
+      'Routes and certificates need no restart. If a process cannot use the settings, the gateway keeps its previous ones, the file stays as it is, and the command fails.',
+    async run({ settings, layout, print }) {
       const { reloadSettings, describeReload } = await import('./config-reload.ts');
-      const report = await reloadSettings(layout);
+      const report = await reloadSettings(settings, layout);
       const { restarted, stopped, failed } = report;
       print({ restarted, stopped, failed }, describeReload(report));
       return failed.length === 0;
