@@ -104,7 +104,7 @@ async function startProcess(
   const settings = (await link?.settings) ?? (await createSettingsReader(name, args))();
   const context = createContext(name, settings);
   const reportStatus = (status: StartStatus): void => void link?.report({ status });
-  const endStartUp = beginStartUp(reportStatus);
+  const endStartUp = beginStartUp(context.log, reportStatus);
   // A process with the permission model may not read the marker, and cannot work without `ledger` anyway.
   if (!supervised && !process.permission && name !== 'webmail' && isWebmailOnly(context.layout))
     throw new SettingsError(`This machine is in webmail-only mode, and does not run ${name}.`);
@@ -133,7 +133,7 @@ async function startProcess(
   stop = stopOnSignals(running, context);
   endStartUp();
   link?.onReload(async (next) => {
-    const endReload = beginStartUp(reportStatus);
+    const endReload = beginStartUp(context.log, reportStatus);
     await link.report(await reloadProcess(name, running, context, next).finally(endReload));
   });
   void link?.report('ready');

@@ -8,7 +8,7 @@ import { PROCESS_NAMES, type ProcessName } from './process-table.ts';
 import type { SupervisedProcess } from './supervised-process.ts';
 import type { FailedStart, ProcessProgress } from './supervisor-client.ts';
 
-/** The processes that others wait for at start-up. `protect` creates the key that `receive` needs. */
+/** The processes that others wait for at start-up. `protect` issues the servers' certificates. */
 const AWAITED_PROCESSES: readonly ProcessName[] = ['ledger', 'hsm', 'keys', 'protect'];
 
 const isPending = ({ problem }: PendingStart): boolean => problem === undefined;

@@ -46,7 +46,7 @@ const POLL_MS = 20;
 const REPLICA_POLL_MS = 250;
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
-  const publicKey = await waitForSpoolPublicKey(layout.spoolPublicKey, log);
+  const publicKey = await waitForSpoolPublicKey(layout.spoolPublicKey);
   for (const folder of [layout.spoolIncoming, layout.spoolReady, layout.spoolSpare]) {
     mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   }

@@ -27,7 +27,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     incoming: layout.portalIncoming,
     ready: layout.portalReady,
     spare: layout.portalSpare, // Finished files, kept for reuse.
-    publicKey: await waitForSpoolPublicKey(layout.spoolPublicKey, log),
+    publicKey: await waitForSpoolPublicKey(layout.spoolPublicKey),
     freeBytesMin: settings.receive.freeBytesMin,
     onBroken: (error) =>
       log.fatal({ error: error.message }, 'spool sync failed; no longer accepting portal replies'),

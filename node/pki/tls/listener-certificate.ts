@@ -49,7 +49,6 @@ type Sources = Readonly<Record<'files' | 'shared' | 'ownCa', ServerCertificate |
 type TlsSection = Parameters<typeof loadConfiguredCertificate>[1];
 
 const POLL_MS = 3000; // An operator who uploads a certificate checks at once whether it is served.
-const NOTICE_AFTER_MS = 30_000; // The first start has created the CA by then.
 
 /** `createTlsContext` must apply the server's other TLS options too. */
 export function createSniCallback(
@@ -187,14 +186,11 @@ export async function loadListenerCertificate(
 
 /** Has no time limit. The supervisor notices if the CA makes no progress. */
 async function awaitOwnCaCertificate(folder: string, log: Log): Promise<ServerCertificate> {
-  const description = 'a certificate from the built-in CA';
-  const endWait = beginWait(description);
-  const notice = setTimeout(() => log.warn({}, `waiting for ${description}`), NOTICE_AFTER_MS);
+  const endWait = beginWait('a certificate from the built-in CA');
   const { promise, resolve } = Promise.withResolvers<ServerCertificate>();
   const stopWatching = watchCertificate(folder, log, resolve);
   const certificate = await promise;
   stopWatching();
-  clearTimeout(notice);
   endWait();
   return certificate;
 }

@@ -1,6 +1,9 @@
 /** What this process is doing before it is ready. The supervisor shows it, and takes a change as a sign of progress. */
 
+import type { Log } from './log.ts';
+
 const REPORT_INTERVAL_MS = 1000;
+const WARN_AFTER_MS = 10_000; // Most waits end sooner.
 
 export interface StartStatus {
   /** For the operator, such as "waiting for the event log". Empty if there is nothing to say. */
@@ -15,10 +18,16 @@ const waits: string[] = [];
 
 export const isStarting = (): boolean => listener !== null;
 
-/** Marks the beginning of start-up, or of a reload. Returns a function that marks its end. */
-export function beginStartUp(onStatus: (status: StartStatus) => void): () => void {
-  listener = onStatus;
+/** Marks the beginning of start-up, or of a reload. A long wait is logged once. Returns a function that marks its end. */
+export function beginStartUp(log: Pick<Log, 'warn'>, onStatus: (status: StartStatus) => void): () => void {
+  let warning: NodeJS.Timeout | undefined;
+  listener = (status) => {
+    clearTimeout(warning);
+    if (status.isWaiting) warning = setTimeout(() => log.warn({}, status.text), WARN_AFTER_MS).unref();
+    onStatus(status);
+  };
   return () => {
+    clearTimeout(warning);
     listener = null;
   };
 }

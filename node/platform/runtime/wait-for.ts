@@ -5,7 +5,7 @@ import { beginWait } from './start-status.ts';
 
 const RETRY_MS = 1000;
 
-/** Retries for as long as the error is transient, and logs one line at the first. */
+/** Retries for as long as the error is transient, and logs the first. */
 export async function waitFor<T>(
   log: Pick<Log, 'warn'>,
   description: string,
@@ -20,7 +20,7 @@ export async function waitFor<T>(
         return await attempt();
       } catch (error) {
         if (!isTransient(error)) throw error;
-        if (isFirst) log.warn({ reason: (error as Error).message }, `waiting for ${description}`);
+        if (isFirst) log.warn({ needs: description, reason: (error as Error).message }, 'cannot start yet');
       }
       await sleep(retryMs);
     }

@@ -5,10 +5,8 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
-import type { Log } from '#node/platform/runtime/log.ts';
 import { beginWait } from '#node/platform/runtime/start-status.ts';
 
-const WARN_AFTER_MS = 10_000; // `keys` normally writes it sooner.
 const RETRY_MS = 50;
 const POLL_MS = 1000;
 const KEY_BYTES = 32;
@@ -16,8 +14,7 @@ const KEY_BYTES = 32;
 /** Returns the current key. */
 export type SpoolPublicKey = () => Uint8Array;
 
-export async function waitForSpoolPublicKey(path: string, log: Pick<Log, 'warn'>): Promise<SpoolPublicKey> {
-  const warningTimer = setTimeout(() => log.warn({ path }, 'waiting for the spool key'), WARN_AFTER_MS);
+export async function waitForSpoolPublicKey(path: string): Promise<SpoolPublicKey> {
   const endWait = beginWait('the spool key');
   let key = readKey(path);
   while (key === null) {
@@ -25,7 +22,6 @@ export async function waitForSpoolPublicKey(path: string, log: Pick<Log, 'warn'>
     key = readKey(path);
   }
   endWait();
-  clearTimeout(warningTimer);
   let current = key;
   let readAtMs = performance.now();
   return () => {

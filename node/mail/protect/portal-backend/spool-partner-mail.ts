@@ -59,7 +59,7 @@ export async function openPartnerSpool(
     ready,
     spare,
     freeBytesMin: settings.receive.freeBytesMin,
-    publicKey: await waitForSpoolPublicKey(layout.spoolPublicKey, log),
+    publicKey: await waitForSpoolPublicKey(layout.spoolPublicKey),
     onBroken: (error) =>
       log.fatal({ error: error.message }, `spool sync failed; no longer accepting ${contentLabel}`),
   });
