@@ -139,10 +139,15 @@ it('has no banner but the alert itself when something is wrong', async (t) => {
 
 it('reports a month by domain, marks an incomplete export, and emails the report', async (t) => {
   const { monthly } = stage.web.services.reports;
-  t.mock.method(stage.web.services.reports, 'monthly', async (request: Parameters<typeof monthly>[0]) => ({
-    ...(await monthly(request)),
-    gaps: [{ kind: 'unreachable', gateway: 'gateway-2', fromMs: LAST_MONTH.getTime(), untilMs: NOW }],
-  }));
+  t.mock.method(stage.web.services.reports, 'monthly', async (request: Parameters<typeof monthly>[0]) => {
+    const report = await monthly(request);
+    return {
+      ...report,
+      // A table with one row offers no export.
+      rows: [...report.rows, ...report.rows.slice(0, 1).map((row) => ({ ...row, domain: 'second.example' }))],
+      gaps: [{ kind: 'unreachable', gateway: 'gateway-2', fromMs: LAST_MONTH.getTime(), untilMs: NOW }],
+    };
+  });
   await page.goto(`${stage.web.url}/reports`);
 
   await page.getByLabel('Month', { exact: true }).selectOption(MONTH);
