@@ -57,7 +57,6 @@ function createRestarter(
 ) {
   const { processes, monitor } = supervisor;
   const runningSettings = new Map(PROCESS_NAMES.map((name) => [name, initialSettings]));
-
   const knownVersions = new Set([initialSettings.fileVersion]);
 
   /** After a crash, a process reads the file itself, with any edits that were never reloaded. */
@@ -87,6 +86,10 @@ function createRestarter(
       supervisor.useSettings(settings);
       knownVersions.add(settings.fileVersion);
       return settings;
+    },
+    /** For settings that have failed but stay in the file, where a process may still find them. */
+    forget(settings: Settings): void {
+      knownVersions.delete(settings.fileVersion);
     },
     /** `retriesFailed` includes the processes that are down although the change does not concern them. */
     findOutdated(settings: Settings, retriesFailed = false): Selection {
@@ -130,7 +133,7 @@ export async function serveRestarts(
   let lastReport: RestartReport | null = null;
   let settingsInEffect = context.settings;
   const restarting = new Lock();
-  const { read, findOutdated, reloadProcesses, restartProcesses } = createRestarter(
+  const { read, forget, findOutdated, reloadProcesses, restartProcesses } = createRestarter(
     context,
     supervisor,
     () => closed,
@@ -211,6 +214,7 @@ export async function serveRestarts(
     clearPendingRollback(layout);
     if (rollback || revertsProcesses) settingsInEffect = previous ?? settings;
     if (previous === null) return report(failed);
+    if (!rollback && settings.fileVersion !== previous.fileVersion) forget(settings);
     isRollingBack = true;
     const outdated = findOutdated(previous);
     failed.push(...(await reloadProcesses(outdated.reloaded, previous)));
