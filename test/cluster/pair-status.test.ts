@@ -5,7 +5,7 @@
  * @story
  */
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
@@ -69,6 +69,12 @@ async function reports(settingsFile: string, command: string, expected: RegExp):
 }
 
 async function restartStandby(aheadHours: number): Promise<void> {
+  // It notices a step of its clock by its last comparison, which a gateway that has just joined may lack.
+  await until(
+    () => existsSync(standby.layout.clockComparison),
+    WITHIN_MS,
+    () => cluster.output(),
+  );
   await standby.stop();
   await standby.start(shiftedClock(aheadHours * 3600));
   await cluster.whole(standby);
