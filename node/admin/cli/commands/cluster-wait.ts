@@ -1,6 +1,5 @@
 /** How the cluster commands wait for their gateway. */
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
-import { whileGatewayWorks } from '#node/admin/server/api/while-gateway-works.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { describeHang } from '#node/platform/runtime/progress.ts';
 import { printable } from '../core/output.ts';
@@ -11,7 +10,12 @@ export const showWait = (reason: string): void => console.error(printable(`waiti
  * Repeats an idempotent call while it fails and the gateway makes progress, and shows why on standard error. `outlook`
  * says what becomes of the operation if the command has to give up.
  */
-export function awaitGateway<T>(layout: Layout, attempt: () => Promise<T>, outlook: string): Promise<T> {
+export async function awaitGateway<T>(
+  layout: Layout,
+  attempt: () => Promise<T>,
+  outlook: string,
+): Promise<T> {
+  const { whileGatewayWorks } = await import('#node/admin/server/api/while-gateway-works.ts');
   return whileGatewayWorks(layout, attempt, {
     isTransient: (error) => error instanceof CommandFailed,
     onWait: showWait,

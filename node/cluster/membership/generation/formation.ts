@@ -13,8 +13,6 @@ import {
   clusterFileSchema,
   writeClusterFile,
 } from '#node/cluster/membership/cluster-file.ts';
-import { stopEtcd } from '#node/cluster/membership/etcd/etcd-process.ts';
-import { etcdFolder } from '#node/cluster/membership/etcd/local-etcd.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
@@ -60,6 +58,9 @@ export async function discardFormation(layout: Layout): Promise<void> {
   const formation = readFormation(layout);
   if (formation === null) return;
   if (!existsSync(layout.clusterFile)) {
+    // Loaded lazily, so that a standalone gateway spends no memory on the cluster's code.
+    const { stopEtcd } = await import('#node/cluster/membership/etcd/etcd-process.ts');
+    const { etcdFolder } = await import('#node/cluster/membership/etcd/local-etcd.ts');
     const folder = etcdFolder(layout, formation.file.generation);
     await stopEtcd(folder, 0);
     rmSync(folder, { recursive: true, force: true });
