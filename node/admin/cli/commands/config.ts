@@ -261,6 +261,8 @@ async function changeSetting(
     api,
     await (isNetwork ? api.settings.changeNetwork : api.settings.changeSystem).mutate(change),
   );
+  if (entry.name === 'send.routes' && difference.length > 0 && outcome.kind !== 'put-back')
+    console.error('Note: a delivery that has already begun finishes with the previous route and TLS policy.');
   const scope = difference[0]?.scope;
   const isEffective = !overridden.some(({ by: overridingScope }) => overridingScope === 'file');
   if (scope === undefined || outcome.kind === 'put-back') {
