@@ -170,6 +170,8 @@ export interface MailFacts {
   readonly conversation?: 'encrypted' | 'portal' | undefined;
   /** An earlier message of that conversation had its subject hidden. */
   readonly wasSubjectHidden?: true;
+  /** From inside, and its subject contains one that the gateway was required to hide. */
+  readonly repeatsHiddenSubject?: true;
   /** Absent if no checks were run. */
   readonly authentication?: CheckResults;
   /** The author signed, encrypted or compressed the whole message, in any format, so nothing can be added to it. */
