@@ -15,7 +15,7 @@ import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { buildInnerEntity } from '#node/mail/protect/pipeline/content/inner-entity.ts';
 import type { CallMain, FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
+import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite-version.ts';
 import type { DryRunCopy, DryRunKey } from './policy-types.ts';
 import { describeCopy } from './result-text.ts';
 

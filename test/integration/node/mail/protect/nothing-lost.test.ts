@@ -17,7 +17,7 @@ import { UNPROTECTED } from '#domain/policy/planning/plan.ts';
 import status from '#locales/en/status.json' with { type: 'json' };
 import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
+import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite-version.ts';
 import { votingButtons, writeTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import {
   bob,

@@ -16,7 +16,7 @@ import type { MessageVersion, PlannedMail } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { buildInnerEntity } from '#node/mail/protect/pipeline/content/inner-entity.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
+import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite-version.ts';
 import { buildTraceFields, HeaderEndFinder, readHeader } from '#node/mail/receive/trace-fields.ts';
 import { readByPython } from '#test/support/mail-reader.ts';
 

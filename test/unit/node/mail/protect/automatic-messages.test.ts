@@ -19,7 +19,7 @@ import type { CallMain, FactsRequest } from '#node/mail/protect/pipeline/contrac
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
 import { planMessage } from '#node/mail/protect/pipeline/plan/decide.ts';
 import { withContentFindings } from '#node/mail/protect/pipeline/plan/search-content.ts';
-import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
+import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite-version.ts';
 import {
   ABSENCE_NOTICES,
   AWAY,

@@ -9,7 +9,7 @@ import type { PlannedMail } from '#domain/mail/stages.ts';
 import { SUBJECT_TAGS } from '#domain/mail/status/subject-tags.ts';
 import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
+import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite-version.ts';
 
 async function stamped(
   zone: 'inside' | 'outside',
