@@ -172,10 +172,8 @@ export interface OutgoingNotice {
   readonly ruleNotices?: readonly RuleNotice[];
 }
 
-export interface ProtectedMail extends PlannedMail {
-  readonly outgoing: readonly OutgoingMail[];
-  readonly bounced: readonly BouncedRecipient[];
-  readonly quarantined: readonly QuarantinedRecipient[];
+/** A planned message with what its queue entries need to know about its sender and the organisations. */
+export interface AddressedMail extends PlannedMail {
   /** The language of reports to the sender. Absent if the sender is external. */
   readonly senderLanguage?: Language | undefined;
   /** The custom texts of the sender's mail domain. If absent, the built-in ones are used. */
@@ -184,13 +182,19 @@ export interface ProtectedMail extends PlannedMail {
   readonly externalSender: ExternalSender | null;
   /** The sending organisation's mail domains that contain From. Set only for a message from inside without an author. */
   readonly fromDomains?: readonly string[] | undefined;
-  readonly notices: readonly OutgoingNotice[];
-  /** By recipient. */
-  readonly earlierNotices?: ReadonlyMap<string, readonly EarlierNotice[]>;
   /** The organisation of each mail domain. Absent if there is only one organisation. */
   readonly domainOwners?: Readonly<Record<string, string>>;
   /** Absent if no cloud mail server is involved. */
   readonly cloud?: CloudRouting | undefined;
+}
+
+export interface ProtectedMail extends AddressedMail {
+  readonly outgoing: readonly OutgoingMail[];
+  readonly bounced: readonly BouncedRecipient[];
+  readonly quarantined: readonly QuarantinedRecipient[];
+  readonly notices: readonly OutgoingNotice[];
+  /** By recipient. */
+  readonly earlierNotices?: ReadonlyMap<string, readonly EarlierNotice[]>;
 }
 
 /**

@@ -197,7 +197,7 @@ function combineResults(results: readonly PipelineResult[]): PipelineResult {
   const recipients = results.flatMap(({ report }) => report.recipients);
   const reports = results.flatMap(({ report }) => report.reports ?? []);
   return {
-    report: { ...results[0]!.report, recipients, ...(reports.length > 0 && { reports }) },
+    report: { ...results[0]!.report, recipients, reports: reports.length > 0 ? reports : undefined },
     records: results.flatMap(({ records }) => records),
     markers: results.flatMap(({ markers }) => markers),
   };
@@ -413,14 +413,14 @@ function buildReport(
     sizeBytes: mail.octets.sizeBytes,
     ...positions,
     verdict: worstVerdict(mail),
-    ...(ciphertexts.length > 0 && { ciphertexts }),
-    ...(mail.authResults && { checks: mail.authResults.words }),
+    ciphertexts: ciphertexts.length > 0 ? ciphertexts : undefined,
+    checks: mail.authResults?.words,
     ...detectBouncedNotice(mail),
     recipients: queued.recipients.map((recipient) => ({
       ...recipient,
       ruleBook: ruleSetRef(recipient.recipient),
     })),
-    ...(queued.reports.length > 0 ? { reports: queued.reports } : {}),
+    reports: queued.reports.length > 0 ? queued.reports : undefined,
     stages,
   };
 }

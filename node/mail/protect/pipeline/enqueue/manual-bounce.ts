@@ -77,7 +77,7 @@ export async function bounceManually(
     recipients: recipients.map((recipient) =>
       buildRecipientReport(recipient, bouncedSet.has(recipient) ? null : reason),
     ),
-    ...(report && { reports: [report.header.queueId] }),
+    reports: report ? [report.header.queueId] : undefined,
     stages: [{ stage: 'relay', us: Math.round((performance.now() - started) * 1000) }],
   };
 }

@@ -52,7 +52,7 @@ export async function passUnchanged(
     zone: session.zone === 'inside' ? 'outside' : 'inside',
     kind: 'mail',
     traceId: spoolId,
-    ...(addresses.some((address) => onHold.has(address)) && { onHold: true as const }),
+    onHold: addresses.some((address) => onHold.has(address)) || undefined,
   } as const;
   const copies = await addLoopMarks([{ header: queued, chunks: octets.chunks() }], facts.cloud, ports.keys);
   if (!ports.progressEntries.has(queueId)) await ports.queue.write(copies);

@@ -48,7 +48,7 @@ export async function writeToQuarantine(
   await writeSealed(
     layout,
     `${path}.tmp`,
-    { ...header, ...(pdfWait && { pdfWaited: true }), envelope },
+    { ...header, pdfWaited: pdfWait ? true : header.pdfWaited, envelope },
     octets,
   );
   const sidecar: QuarantineMetadata = {
@@ -60,11 +60,11 @@ export async function writeToQuarantine(
     sizeBytes: octets.sizeBytes,
     reason,
     heldAtMs: header.session.receivedAtMs,
-    ...(waitsFor.length > 0 && { waitsFor }),
-    ...(pdfWait && { pdfWait }),
-    ...(rule !== undefined && { rule }),
-    ...(findings.length > 0 && { findings }),
-    ...(organisation !== undefined && { organisation }),
+    waitsFor: waitsFor.length > 0 ? waitsFor : undefined,
+    pdfWait,
+    rule,
+    findings: findings.length > 0 ? findings : undefined,
+    organisation,
   };
   writeSidecar(layout, sidecar);
   renameSync(`${path}.tmp`, path);

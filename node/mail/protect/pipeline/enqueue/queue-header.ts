@@ -28,6 +28,7 @@ export function buildQueueHeader(
   kind: QueueHeader['kind'],
 ): QueueHeader {
   const { spoolId, session, releasedAtMs, requeuedAtMs, delayNotified } = message.header;
+  const { senderLanguage, senderNotices } = message;
   return {
     v: 1,
     queueId,
@@ -37,13 +38,11 @@ export function buildQueueHeader(
     zone,
     kind,
     traceId: spoolId,
-    ...(message.senderLanguage && { language: message.senderLanguage }),
-    ...reportsFromOption(message),
-    ...(delayNotified && { delayNotified }),
-    ...(kind === 'mail' &&
-      message.senderNotices && {
-        reports: getCustomReportTexts(message.senderNotices, message.senderLanguage),
-      }),
+    language: senderLanguage,
+    reportsFrom: findReportDomain(message),
+    delayNotified,
+    reports:
+      kind === 'mail' && senderNotices ? getCustomReportTexts(senderNotices, senderLanguage) : undefined,
   };
 }
 
@@ -62,12 +61,15 @@ function getCustomReportTexts(template: NoticeTemplate, language: Language | und
 }
 
 /** The null sender gets no reports. */
-function reportsFromOption({ header, domainOwners }: Pick<ProtectedMail, 'header' | 'domainOwners'>) {
+function findReportDomain({
+  header,
+  domainOwners,
+}: Pick<ProtectedMail, 'header' | 'domainOwners'>): string | undefined {
   const { sender } = header.envelope;
   const owner = sender === null ? null : findOwningOrganisation(sender, domainOwners);
   return sender !== null && owner !== null && owner !== FIRST_ORGANISATION
-    ? { reportsFrom: reportDomain(sender, '', owner) }
-    : {};
+    ? reportDomain(sender, '', owner)
+    : undefined;
 }
 
 /**
@@ -88,7 +90,7 @@ export function withReportedAddress(
 /** A message from one organisation to another re-enters the gateway, where the recipient organisation's rules apply. */
 export function withReentry(
   recipient: EnvelopeRecipient,
-  message: ProtectedMail,
+  message: Pick<ProtectedMail, 'domainOwners' | 'recipientFacts'>,
   decidedFor = '',
 ): EnvelopeRecipient {
   const { domainOwners, recipientFacts } = message;

@@ -8,7 +8,7 @@ import type { WebmailCopyTrace } from '#node/storage/trace/sent-messages.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import { getOnlinePart } from '../notify/offer-recall.ts';
 
-type Tracer = (outgoing: OutgoingMail, plan: RecipientPlan | undefined) => { webmail?: WebmailCopyTrace };
+type Tracer = (outgoing: OutgoingMail, plan: RecipientPlan | undefined) => WebmailCopyTrace | undefined;
 
 /** Returns a function that gives the trace's details of a copy. */
 export async function createWebmailTracer(
@@ -16,14 +16,12 @@ export async function createWebmailTracer(
   { keys }: Pick<PipelinePorts, 'keys'>,
 ): Promise<Tracer> {
   const author = responsibleSender(message);
-  if (author === null || !message.outgoing.some(({ mailbox }) => mailbox)) return () => ({});
+  if (author === null || !message.outgoing.some(({ mailbox }) => mailbox)) return () => undefined;
   const topic = await topicDigest(keys, author, message.facts.subject);
   return ({ mailbox, copy }, plan) => {
-    if (!mailbox) return {};
+    if (!mailbox) return undefined;
     const { record, item } = mailbox.delivery as Delivery;
     const part = getOnlinePart(copy, plan);
-    return {
-      webmail: { mailbox: record.mailbox, part, expiresAtMs: item?.expiresAtMs ?? null, author, topic },
-    };
+    return { mailbox: record.mailbox, part, expiresAtMs: item?.expiresAtMs ?? null, author, topic };
   };
 }

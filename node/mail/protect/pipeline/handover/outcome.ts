@@ -10,7 +10,8 @@ import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { indexRecipientResults } from '../contracts/report.ts';
 import type { RuleSetRef } from '../contracts/requests.ts';
 import type { RewrittenMail } from '../contracts/rewritten-mail.ts';
-import { type EnqueueResult, withNotified } from '../enqueue/enqueue.ts';
+import type { EnqueueResult } from '../enqueue/enqueue.ts';
+import { withNotified } from '../enqueue/quarantine-parts.ts';
 import type { FirstDecisions } from '../plan/first-decisions.ts';
 
 /** The positions in the event log of the facts and the rules behind a decision. */
@@ -80,7 +81,12 @@ export function describeOutcome(
       const queueIds = copies.flatMap((copy) => entries.get(copy)?.queueIds ?? []);
       if (queueIds.length === 0) continue;
       const replicaIds = copies.flatMap((copy) => entries.get(copy)?.replicaIds ?? []);
-      const queuedCopy = { pass, group, queueIds, ...(replicaIds.length > 0 && { replicaIds }) };
+      const queuedCopy = {
+        pass,
+        group,
+        queueIds,
+        replicaIds: replicaIds.length > 0 ? replicaIds : undefined,
+      };
       queued.set(address, [...(queued.get(address) ?? []), queuedCopy]);
     }
   }
@@ -104,10 +110,11 @@ function describeAccess({ passwords, mailboxes }: RewrittenMail, recipient: stri
   const pdf = passwords.get(recipient)?.response;
   const mailbox = mailboxes.get(recipient)?.response;
   return {
-    ...(pdf?.kind === 'ready' && { pdf: { stream: pdf.stream, version: pdf.version } }),
-    ...(mailbox?.kind === 'ready' && {
-      mailbox: { stream: mailbox.stream, opened: mailbox.opened, version: mailbox.password },
-    }),
+    pdf: pdf?.kind === 'ready' ? { stream: pdf.stream, version: pdf.version } : undefined,
+    mailbox:
+      mailbox?.kind === 'ready'
+        ? { stream: mailbox.stream, opened: mailbox.opened, version: mailbox.password }
+        : undefined,
   };
 }
 

@@ -14,12 +14,12 @@ export function createHoldRestorer(onHold: ReadonlySet<string>): (header: QueueH
   const bouncedGroups = new Set(
     [...onHold].flatMap((part) => parseBouncedQueueId(part) ?? []).map(queueIdGroup),
   );
+  const wasOnHold = ({ queueId, kind }: QueueHeader): boolean =>
+    onHold.has(queueId) || (kind === 'dsn' && bouncedGroups.size > 0);
   return (header) => ({
     ...header,
-    ...((onHold.has(header.queueId) || (header.kind === 'dsn' && bouncedGroups.size > 0)) && {
-      onHold: true,
-    }),
-    ...(bouncedGroups.has(queueIdGroup(header.queueId)) && { holdsBounce: true }),
+    onHold: wasOnHold(header) || header.onHold,
+    holdsBounce: bouncedGroups.has(queueIdGroup(header.queueId)) || header.holdsBounce,
   });
 }
 
@@ -30,7 +30,7 @@ export function withRestoredHolds(queue: OutgoingQueue, progressEntries: Readonl
   const withHolds = (copy: OutgoingCopy): OutgoingCopy => ({
     ...copy,
     header: restoreHold(copy.header),
-    ...(copy.followedBy && { followedBy: copy.followedBy.map(withHolds) }),
+    followedBy: copy.followedBy?.map(withHolds),
   });
   return { write: (copies) => queue.write(copies.map(withHolds)) };
 }

@@ -16,7 +16,7 @@ export async function queueUnsentNotices(header: SpoolHeader, ports: PipelinePor
     claim: directClaim(null),
     zone,
     listener,
-    ...(cloud && { cloud }),
+    cloud,
     receivedAtMs,
     recipients: [],
     cachedRuleSets: [],

@@ -75,7 +75,7 @@ export const isNamedAfterMessage = ({ header }: Pick<QueueCopy, 'header'>): bool
 
 function renameHeader(header: QueueHeader, spoolId: string): QueueHeader {
   const then = header.then?.map((next) => ({ ...next, header: renameHeader(next.header, spoolId) }));
-  return { ...header, queueId: buildQueueId(spoolId, 0, [header.queueId]), ...(then && { then }) };
+  return { ...header, queueId: buildQueueId(spoolId, 0, [header.queueId]), then };
 }
 
 const toQueueCopy = ({ header, mail }: FollowUpMessage): QueueCopy => ({
@@ -111,11 +111,12 @@ export function listUnsentSystemMail(
     if (sentIds.has(header.queueId))
       return unsentFollowUps.map((next) => ({ ...next, header: { ...next.header, createdAtMs: nowMs } }));
     if ((header.expiresAtMs ?? Infinity) < nowMs) return []; // Such as a sign-in code.
+    const restored = restoreHold(header);
     const remaining: QueueHeader = {
-      ...restoreHold(header),
+      ...restored,
       // biome-ignore lint/suspicious/noThenProperty: the stored name of the follow-up messages; it is never a function
-      ...(unsentFollowUps.length > 0 && { then: unsentFollowUps }),
-      ...(isAddressedTo(stopped, header) && { onHold: true }),
+      then: unsentFollowUps.length > 0 ? unsentFollowUps : undefined,
+      onHold: isAddressedTo(stopped, header) || restored.onHold,
     };
     return [{ header: remaining, mail }];
   }

@@ -86,8 +86,12 @@ export function buildDecisionView(message: MaybeDecrypted): DecisionView {
     const isPrivate = isPersonal(parseSensitivity(version.entity.header));
     const encryptionState = getEncryptionState(version);
     const isPartlyEncrypted = facts.zone === 'outside' && facts.isEncrypted && !encryptionState.asItCame;
-    const flags = { ...(isPartlyEncrypted && { isPartlyEncrypted }), ...(isPrivate && { isPrivate }) };
-    return { ...recipient, closed: encryptionState, ...flags };
+    return {
+      ...recipient,
+      closed: encryptionState,
+      isPartlyEncrypted: isPartlyEncrypted || recipient.isPartlyEncrypted,
+      isPrivate: isPrivate || recipient.isPrivate,
+    };
   });
   const { pastRules = [], portalCopy } = header;
   const envelopeAddresses = new Set(recipients.map(({ address }) => address));

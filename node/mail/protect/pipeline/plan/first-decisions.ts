@@ -66,7 +66,7 @@ export function toFirstDecision(
     rule,
     passes: plan.passes ?? ruleSet.source.rules.find(({ name }) => name === rule)?.passes ?? [],
     encrypted: encryptedCopies(plan),
-    ...(isMarked && { isConfidential: true }),
+    isConfidential: isMarked || undefined,
   };
 }
 
@@ -91,7 +91,8 @@ function nextDecision(
   const earlier = message.recipientFacts.get(plan.recipient)?.firstDecision;
   const decision = toFirstDecision(message, plan, getRuleSet(plan.recipient));
   if (!quarantined) {
-    const { obstacle: _, ...merged } = { ...earlier, ...decision };
+    const isConfidential = decision.isConfidential ?? earlier?.isConfidential;
+    const { obstacle: _, ...merged } = { ...earlier, ...decision, isConfidential };
     return earlier?.rule === plan.rule ? { ...merged, passes: earlier.passes } : merged;
   }
   // An operator who releases the message past a rule need not confirm that twice.

@@ -38,9 +38,9 @@ export function createOpenPgpProtector(plannedMessage: PlannedMail, ports: Pipel
     const dated = signer && dateForSigning(original);
     const version = dated?.version ?? original;
     const atMs = dated?.signedAtMs ?? Date.now();
-    const note = dated?.note && { note: dated.note };
+    const note = dated?.note || undefined;
     try {
-      if (!protection.encrypt) return { ...(await signOnly(version, signer, atMs)), ...note };
+      if (!protection.encrypt) return { ...(await signOnly(version, signer, atMs)), note };
       const keys = recipients.map((recipient) => recipient.openPgpKey).filter((key) => key !== null);
       if (keys.length !== recipients.length) {
         return { failure: 'recipient-key-missing', detail: 'a key was withdrawn during processing' };
@@ -54,7 +54,7 @@ export function createOpenPgpProtector(plannedMessage: PlannedMail, ports: Pipel
       });
       const encryptedTo = keys.map((key) => `openpgp/${listFingerprints(key)[0]}`);
       const chunks = pgpEncrypted(inner.outerFields, newBoundary(), message);
-      return { chunks, sevenBit: true, encryptedTo, ...note };
+      return { chunks, sevenBit: true, encryptedTo, note };
     } catch (error) {
       if (!(error instanceof OpenPgpError)) throw error;
       if (error.code === 'too-large') return { failure: 'message-too-large', detail: error.message };

@@ -115,8 +115,8 @@ function buildPasswordCopy(
   };
   const header = {
     ...commonHeader,
-    ...(response.reply && { answerAt: response.reply.url }),
-    ...(online.allowsReply && { replyAs: { address, proof } }),
+    answerAt: response.reply?.url,
+    replyAs: online.allowsReply ? { address, proof } : undefined,
   };
   const card: PdfLinkPayload = {
     mailbox: mailbox.name,
@@ -127,8 +127,8 @@ function buildPasswordCopy(
     senderName: findDisplayNames(message, sender, address).fromName ?? '',
     isNumeric: response.origin === 'made' && /^\d+$/.test(password ?? ''),
   };
-  const link = token ? { link: { digest: linkDigest(token), card: encryptLinkPayload(card, token) } } : {};
-  const item = { name, about: sealItemMetadata(name), atMs, expiresAtMs: untilMs, ...link };
+  const link = token ? { digest: linkDigest(token), card: encryptLinkPayload(card, token) } : undefined;
+  const item = { name, about: sealItemMetadata(name), atMs, expiresAtMs: untilMs, link };
   const sealed = sealForMailbox(version, header, { record, item }, settings.layout.scratch);
   return { index, ...sealed, mailbox: { ...sealed.mailbox, servers, notification: null } };
 }

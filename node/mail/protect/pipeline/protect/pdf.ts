@@ -118,10 +118,9 @@ export function createPdfProtector(
       boundary: newBoundary(),
       pdf: result.chunks,
     });
-    const note = result.fallbackReason !== null && {
-      note: `PDF by the built-in renderer: ${result.fallbackReason}`,
-    };
-    return { chunks: carrier, sevenBit: true, ...note };
+    const note =
+      result.fallbackReason === null ? undefined : `PDF by the built-in renderer: ${result.fallbackReason}`;
+    return { chunks: carrier, sevenBit: true, note };
   }
 
   return protect;

@@ -88,7 +88,7 @@ export async function protectMessage(
     if (plan.end.kind === 'hold') {
       const { reason, waitsFor = [], byRule, override } = plan.end;
       const rule = override ?? (byRule ? plan.rule : null);
-      quarantined.push({ recipient, reason, waitsFor, ...(rule !== null && { rule }) });
+      quarantined.push({ recipient, reason, waitsFor, rule: rule ?? undefined });
     }
     if (plan.end.kind === 'back-to-sender') {
       const { failure, text } = plan.end;
@@ -178,10 +178,16 @@ async function protectCopies(
         ports,
       );
       const linked = holdsFiles ? online[0] : files?.mailboxCopy;
-      const mailboxLink = linked && { mailboxCopyIndex: linked.index };
       const keyIds = new Map(recipients.map(({ address }, i) => [address, result.encryptedTo?.[i]]));
       const proof = await evidence.forDelivery(fullGroup, files !== null, keyIds);
-      outgoing.push({ ...toOutgoing(group), zone, ...result, ...note, ...mailboxLink, ...proof });
+      outgoing.push({
+        ...toOutgoing(group),
+        zone,
+        ...result,
+        note,
+        mailboxCopyIndex: linked?.index,
+        ...proof,
+      });
       // The sender must learn if the only copy of the files cannot be delivered.
       for (const onlineCopy of online)
         outgoing.push({
@@ -189,7 +195,7 @@ async function protectCopies(
           ...onlineCopy,
           copy: asMailboxCopy(group.copy),
           zone,
-          ...(onlineCopy !== linked && { isExtraCopy: true }),
+          isExtraCopy: onlineCopy !== linked || group.isExtraCopy,
         });
       if (files?.mailboxCopy)
         outgoing.push(await buildLinkedFilesCopy({ ...files.mailboxCopy, ...opening }, protectors.webmail));
@@ -229,7 +235,7 @@ const toOutgoing = ({ index, recipients, originalRecipients, isExtraCopy, copy }
   recipients,
   originalRecipients,
   copy,
-  ...(isExtraCopy && { isExtraCopy }),
+  isExtraCopy,
 });
 
 const asMailboxCopy = (copy: Copy): Copy => ({
@@ -259,11 +265,7 @@ function withoutFailedRecipients(group: CopyGroup, failedRecipients: ReadonlySet
   return { ...group, originalRecipients, recipients, encryptTo };
 }
 
-function buildNote(
-  version: MessageVersion,
-  isUnprotected: boolean,
-  result: Reason = '',
-): { readonly note?: Reason } {
+function buildNote(version: MessageVersion, isUnprotected: boolean, result: Reason = ''): Reason | undefined {
   const { removedKeyFiles, notes = [], disarmed, signatureRemoved } = version;
   const converted = [
     ...(disarmed === true ? ['HTML disarmed: the message may have been altered in transit'] : []),
@@ -276,7 +278,7 @@ function buildNote(
       ? [`imported and removed from the message: ${removedKeyFiles.join(', ')}`]
       : [];
   const allNotes = [...removedKeyNotes, ...notes, ...converted, ...(result === '' ? [] : [result])];
-  return allNotes.length === 0 ? {} : { note: joinReasons(allNotes) };
+  return allNotes.length === 0 ? undefined : joinReasons(allNotes);
 }
 
 /** A delegate's copy may fail silently if the absent user also receives the message. */
@@ -309,7 +311,7 @@ function quarantineForPassword(
       why: waitReason,
       sender: responsibleSender(message) ?? '',
       recipient,
-      ...(target === 'mailbox' && { isMailbox: true }),
+      isMailbox: target === 'mailbox' || undefined,
     },
   };
 }

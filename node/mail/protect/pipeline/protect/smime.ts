@@ -130,7 +130,7 @@ export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts)
         ...signer,
         scheme,
         signingTimeMs: dated.signedAtMs,
-        ...(stamper && { requestTimeStamp: stamper.stamp }),
+        requestTimeStamp: stamper?.stamp,
       };
       const variant = `${protection.encrypt !== null}|${protection.headers}|${protection.timeStamp}|${protection.signAs}`;
       try {
@@ -141,11 +141,11 @@ export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts)
       }
     }
     const notes = [dated?.note, stamper?.note()].filter((item) => item != null);
-    const note = notes.length > 0 && { note: joinReasons(notes) };
+    const note = notes.length > 0 ? joinReasons(notes) : undefined;
     if (!protection.encrypt) {
       if (!content) throw new Error('neither signed nor encrypted');
       const chunks = withOuterFields(inner.outerFields, content.chunks());
-      return { chunks, sevenBit: inner.sevenBit, ...note };
+      return { chunks, sevenBit: inner.sevenBit, note };
     }
     const recipientCapabilities = recipients.flatMap(({ certificate, capabilities }) =>
       certificate ? [{ certificate: readCertificateCached(certificate), capabilities }] : [],
@@ -159,7 +159,7 @@ export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts)
       const type = isAuthenticated(algorithms.algorithm) ? 'authEnveloped-data' : 'enveloped-data';
       const chunks = pkcs7Mime(inner.outerFields, type, enveloped.chunks());
       const encryptedTo = recipientCapabilities.map(({ certificate }) => `smime/${certificate.sha256}`);
-      return { chunks, sevenBit: true, encryptedTo, ...note };
+      return { chunks, sevenBit: true, encryptedTo, note };
     } catch (error) {
       if (!(error instanceof RecipientKeyError)) throw error;
       return { failure: 'recipient-key-missing', detail: error.message };

@@ -67,7 +67,7 @@ export function createWebmailProtector(message: RewrittenMail, ports: PipelinePo
       about: sealedMetadata,
       atMs,
       expiresAtMs: atMs + keepDays * DAY_MS,
-      ...(announceAtMs !== null && !isLinkedInMail && { announceAtMs }),
+      announceAtMs: isLinkedInMail ? undefined : (announceAtMs ?? undefined),
     };
     const sealedMessage = sealForMailbox(version, header, { record, item }, scratch, publicKey);
     const isAnnounced = announceAtMs === null && !isLinkedInMail;

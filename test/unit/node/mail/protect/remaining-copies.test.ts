@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
-import { unsentCopies } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
+import { unsentCopies } from '#node/mail/protect/pipeline/enqueue/unsent-copies.ts';
 
 const copy = (queueId: string, followedBy?: OutgoingCopy[]): OutgoingCopy =>
   ({ header: { queueId }, chunks: [], ...(followedBy && { followedBy }) }) as unknown as OutgoingCopy;

@@ -44,7 +44,7 @@ it('names all entries after the spool file, and a repeated invitation alike', ()
 });
 
 it('queues exactly what has not left', () => {
-  assert.deepEqual(unsent([]), file.entries);
+  assert.equal(JSON.stringify(unsent([])), JSON.stringify(file.entries));
   assert.deepEqual(unsentIds([firstId]), [invitationId, secondId]);
   assert.deepEqual(unsentIds([firstId, secondId]), [invitationId]);
   assert.equal(unsent([firstId, secondId])[0]!.header.createdAtMs, 1000);
