@@ -149,7 +149,8 @@ describe('the portal', () => {
         });
         const page = await answer.text();
         assert.equal(answer.status, 401, `${method} ${path}`);
-        assert.equal(page.includes(valid.sender), false);
+        for (const address of [...valid.to, valid.recipient])
+          assert.ok(!page.includes(address), `${method} ${path} shows ${address}`);
       }
     }
     assert.equal(submissions.length, 0);
