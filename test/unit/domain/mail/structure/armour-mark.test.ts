@@ -19,7 +19,7 @@ function isFound(body: string, chunkBytes: number): boolean {
   return hasArmourMark(octets, parsed.value);
 }
 
-it('finds armour however quoted-printable spells and splits it', () => {
+it('finds armour however quoted-printable spells and splits it', async () => {
   const softBreak = fc.constantFrom('', '=\r\n', '=\n', '= \t\r\n', '=\r\r\n', '=\r\n'.repeat(9));
   const spellings = [...'-----BEGIN PGP M'].flatMap((character) => [
     fc.constantFrom(character, character, `=${character.charCodeAt(0).toString(16)}`),
@@ -30,6 +30,6 @@ it('finds armour however quoted-printable spells and splits it', () => {
     fc.integer({ min: 1, max: 60 }),
     (pieces, chunkBytes) => isFound(pieces.join(''), chunkBytes),
   );
-  fc.assert(property, { seed: 1, numRuns: 1000 });
+  await fc.assert(property, { seed: 1, numRuns: 1000 });
   assert.equal(isFound('Ask your GP about PGP keys.', 7), false);
 });

@@ -205,7 +205,7 @@ describe('a requested rule', () => {
     assert.equal(replay(serialiseFacts(record)), 'asked');
   });
 
-  it('never delivers at a lower level than either rule would alone', () => {
+  it('never delivers at a lower level than either rule would alone', async () => {
     const action = fc.record({
       do: fc.constant('encrypt'),
       methods: fc.shuffledSubarray(['smime', 'openpgp', 'tls', 'pdf', 'webmail'], { minLength: 1 }),
@@ -234,6 +234,6 @@ describe('a requested rule', () => {
           assert.ok(planLevel(under(...rules)) >= (alone.copies.length > 0 ? planLevel(alone) : 1));
       },
     );
-    fc.assert(property, { seed: fuzzSeed(60), numRuns: 2000 });
+    await fc.assert(property, { seed: fuzzSeed(60), numRuns: 2000 });
   });
 });

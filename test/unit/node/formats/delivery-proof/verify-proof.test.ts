@@ -161,7 +161,7 @@ describe('a changed proof', () => {
     assert.equal(findProblem(await signStatement(statement, mirrored)), 'changed');
   });
 
-  it('never passes or crashes the verifier after random edits', () => {
+  it('never passes or crashes the verifier after random edits', async () => {
     const bytes = fc.oneof(
       fc.uint8Array({ maxLength: 6 }),
       fc
@@ -182,7 +182,7 @@ describe('a changed proof', () => {
         assert.equal(findProblem(edited) === null, edited.equals(original));
       },
     );
-    fc.assert(property, { seed: 1, numRuns: 1_000 });
+    await fc.assert(property, { seed: 1, numRuns: 1_000 });
   });
 });
 
