@@ -205,6 +205,7 @@ describe('the cluster page', () => {
       fake.commands.slice(-2).map(({ name }) => name),
       ['init', 'token gateway'],
     );
+    assert.match(fake.commands.at(-2)!.by.actor, /^operator\//);
     await fitsWidth('token');
     await shot('cluster-token-phone');
     await page.setViewportSize(DESKTOP);

@@ -27,7 +27,7 @@ describe('canonical JSON (RFC 8785)', () => {
     }
   });
   it('does not depend on property order, and round-trips', async () => {
-    const json = fc.dictionary(fc.string({ unit: 'grapheme' }), fc.jsonValue({ noUnicodeString: false }));
+    const json = fc.dictionary(fc.string({ unit: 'grapheme' }), fc.jsonValue({ stringUnit: 'binary' }));
     const property = fc.property(json, (value) => {
       fc.pre(JSON.stringify(value).isWellFormed() && !/\\ud[89a-f]/i.test(JSON.stringify(value)));
       const reversed = Object.fromEntries(Object.entries(value).reverse());

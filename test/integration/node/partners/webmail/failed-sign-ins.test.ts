@@ -83,8 +83,10 @@ describe('failed sign-ins', () => {
       failedSignIns: failed,
       getSharedSettings: () => ({}),
     } as unknown as SessionDeps);
-    const account = { mailbox: 'mia', network: 'net', item: '' };
-    for (let i = 0; i < 9; i++) assert.deepEqual(await sessions.beginSession(account), { kind: 'busy' });
+    const account = { mailbox: 'mia', network: 'net', item: '', previousCookieDigest: '' };
+    for (const secret of ['password', 'link-code'] as const)
+      for (let i = 0; i < 9; i++)
+        assert.deepEqual(await sessions.beginSession({ ...account, secret }), { kind: 'busy' });
     sessions.stop();
     assert.deepEqual(failed.listSince('').failures, []);
     failed.close();

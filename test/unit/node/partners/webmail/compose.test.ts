@@ -276,8 +276,11 @@ describe('a message sealed by a session', () => {
     writeFileSync(join(root, 'foreign'), 'of somebody else');
     for (const to of ['post', 'own'])
       symlinkSync(join(root, 'foreign'), join(session, to, 'ready', `${link}.sgf`));
-    await assert.rejects(calls.send({ id: id.replace('S2', 'S3'), upload: link }));
-    await assert.rejects(calls.send({ id, upload: '../../../foreign' }));
-    await assert.rejects(calls.saveDraft({ name: 'm.1', baseVersion: 0, upload: uploaded('x', ['own']) }));
+    await assert.rejects(calls.send({ id: id.replace('S2', 'S3'), upload: link }), /not a file/);
+    await assert.rejects(calls.send({ id, upload: '../../../foreign' }), /invalid upload name/);
+    await assert.rejects(
+      calls.saveDraft({ name: 'm.1', baseVersion: 0, upload: uploaded('x', ['own']) }),
+      /invalid draft name/,
+    );
   });
 });

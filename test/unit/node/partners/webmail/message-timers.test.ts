@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
+import type { AccessChange } from '#domain/partners/webmail/message-status.ts';
 import type { ChangeAccess } from '#node/partners/webmail/link/link-server.ts';
 import { createMessageTimers, type MessageTimers } from '#node/partners/webmail/message-timers.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';

@@ -154,8 +154,8 @@ describe('a mobile number given offline', () => {
 });
 
 describe('the notice about a PDF', () => {
-  const sendPdf = (side: Side, recipient: string, more = {}, spoolId = `${side}.1.M${++serial}`) =>
-    createPdfPasswordHandler(ports(side, more))({
+  async function sendPdf(side: Side, recipient: string, more = {}, spoolId = `${side}.1.M${++serial}`) {
+    const response = await createPdfPasswordHandler(ports(side, more))({
       spoolId,
       sender: SENDER,
       recipient,
@@ -167,6 +167,9 @@ describe('the notice about a PDF', () => {
       addresses: { replyTo: [], others: [] },
       signIn: ['password'],
     });
+    assert.ok(response.kind === 'ready', `the message to ${recipient} is deferred`);
+    return response;
+  }
   const isNoticeDue = (recipient: string) =>
     pair.voter.models.pdf.getPair(SENDER, recipient).pendingNoticeVersion !== null;
 

@@ -63,7 +63,7 @@ function fakeMembership(state: FakeCluster, done: Done): AdminServices['cluster'
     },
     history: async () => historyOf(state.cluster),
     plan: async () => ['etcd 3.5.33 is started on 127.0.0.1:2379 and 127.0.0.1:2380'],
-    init: async (by) => {
+    init: async (_, by) => {
       state.cluster = pairWithWitness;
       done('init', by);
     },

@@ -37,7 +37,7 @@ function gateway() {
   const state = {
     nowMs: at,
     hasMajority: true,
-    status: { kind: 'unknown', reason: 'down', noSource: false } as CertificateStatus,
+    status: { kind: 'unknown', why: 'down', noSource: false } as CertificateStatus,
   };
   const nowMs = (): number => state.nowMs;
   const streams = new Map<string, unknown[]>();
