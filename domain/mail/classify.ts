@@ -72,6 +72,7 @@ export interface ParticipantFacts extends ProtectionCommandFacts {
   readonly senderUser: UserFacts;
   /** The marks of the conversation that the message belongs to. */
   readonly conversationMarks?: ConversationFlags;
+  readonly repeatsHiddenSubject?: true | undefined;
   /** The names of the subject commands that set or reset a recipient's password. */
   readonly passwordCommands?: readonly string[];
   readonly recipients: readonly (EncryptionKeys & {
@@ -207,6 +208,7 @@ function buildMailFacts(
     ...(isOpenPgpMessage && { isOpenPgpMessage }),
     isCalendar: properties.isCalendar,
     ...(!isFromOutside && conversationFacts(participants.conversationMarks ?? 0)),
+    ...(participants.repeatsHiddenSubject && { repeatsHiddenSubject: true }),
     isSealed: rootProtection !== null || encryption !== null,
     ...commands,
     header: (name) =>

@@ -11,7 +11,11 @@ const FIELD_BYTES_MAX = 1000; // The queue header is read for every delivery att
 /** The header fields by which the sender recognises the message in a bounce, in base64. */
 export function encodeReportedFields({ entity, plans, facts }: PlannedMail): string {
   const mayHavePassword = [...textsInBraces(facts.subject)].some((text) => text.includes('='));
-  const hidesSubject = mayHavePassword || plans.some(({ asks }) => asks?.hidesSubject);
+  const hidesSubject =
+    mayHavePassword ||
+    facts.wasSubjectHidden ||
+    facts.repeatsHiddenSubject ||
+    plans.some(({ asks }) => asks?.hidesSubject);
   const fields = REPORTED_FIELDS.filter((name) => name !== 'subject' || !hidesSubject)
     .flatMap((name) => fieldsNamed(entity.header, name).slice(0, 1))
     .filter(({ raw }) => raw.length <= FIELD_BYTES_MAX);

@@ -5,15 +5,19 @@
  */
 import { Buffer } from 'node:buffer';
 import { getFileName } from '#domain/formats/mime/attachment.ts';
-import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import { decodeEncodedWords, decodeLeniently } from '#domain/formats/mime/encoded-word.ts';
 import { fieldsNamed, firstValue, type Header } from '#domain/formats/mime/header.ts';
 import { type Octets, toOctets } from '#domain/formats/mime/octets.ts';
 import { decodeSubjectLeniently } from '#domain/formats/mime/subject.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, parseMime, walkEntities } from '#domain/formats/mime/tree.ts';
 import { readMeetingUids } from '#domain/formats/tnef/unpack-winmail.ts';
+import { findRecalledTopic } from '#domain/partners/webmail/outlook-recall.ts';
 import { hasEncryptedTag } from './status/subject-tags.ts';
 import { isCalendarPart, parseEventMethod, readCalendarLines } from './structure/calendar-object.ts';
+import { readRequestText } from './structure/request-text.ts';
+import { isDistinctive, splitText, toWords } from './subject-phrases.ts';
+import { hasOutlookPrefix, hasUsualPrefix, stripReplyPrefixes } from './subject-prefixes.ts';
 import { findTicketNumbers, toTicketDigits } from './ticket-number.ts';
 
 const REFERENCE_FIELDS = [
@@ -44,13 +48,6 @@ const PREFIX_SUFFIX = /(?:\(\d+\)|\.)(?=:)/g;
 /** As in `Fwd: Results - please advise`. */
 const NOTE_START = / [-–—] | \(/g;
 const NOTES_MAX = 5;
-/** Includes labels that a mail server adds behind the gateway, such as `EXTERNAL:`. */
-const REPLY_PREFIXES = /^(?:\s*\p{L}{1,12} ?[:：])+/u;
-/** Outlook's prefixes have at most three letters, except in a few languages. `Urgent:` is not one. */
-const OUTLOOK_PREFIX = /^\s*(?:\p{L}{1,3}|antw|doorst|σχετ|ответ) ?[:：]/iu;
-/** Without any other sign of a reply, only these count. `HR:` does not. */
-const COMMON_PREFIX =
-  /^(?:\s*\p{L}{1,12} ?[:：])*?\s*(?:re|res|r|i|fwd?|aw|wg|wtr|antw|doorst|tr|réf?|rv|enc|sv|vs|vb|vl|odp|pd|ynt|回复|答复|转发|回覆|轉寄|返信|転送) ?[:：]/iu;
 
 /** Google Calendar appends the date to the UID when it splits a series. */
 const SERIES_SUFFIX = /_R\d{8}(?:T\d{6}Z?)?(?=@|$)/;
@@ -59,6 +56,8 @@ const UID_LINE = /^(?:UID|RELATED-TO)(?:;[^:]*)?:\s*(.+)/is;
 /** The longest text that a ticket system or an automatic reply is expected to put before the original subject. */
 const LEADING_WORDS_MAX = 8;
 const NO_NUMBER = '';
+/** In a long subject, a topic is sought if it has at most this many words and signs, or at most this many on either side. */
+const TOPIC_PIECES_MAX = 24;
 const PARENTHESISED = /\(([^()]+)\)/g;
 
 /** Stands for an attached message that could not be read, and so may belong to a protected conversation. */
@@ -139,6 +138,13 @@ const isQuotingResponse = (lines: readonly string[]): boolean =>
   ['REPLY', 'COUNTER'].includes(parseEventMethod(lines) ?? '') &&
   lines.some((line) => /^DESCRIPTION[;:]/i.test(line));
 
+/** Outlook's recall names the original only by its subject, however short that is. */
+export function recalledKeys(octets: Octets, root: MimeEntity): string[] {
+  const subject = decodeSubjectLeniently(root.header);
+  const topic = findRecalledTopic(root.header, subject, () => readRequestText(octets, root));
+  return topic === null ? [] : toTopicKeys([stripTags(topic), untaggedSubject(root.header, 'thread-topic')]);
+}
+
 export const tagKeys = (header: Header): string[] =>
   hasEncryptedTag(decodeSubjectLeniently(header)) ? [TAG_KEY] : [];
 
@@ -146,7 +152,7 @@ export const tagKeys = (header: Header): string[] =>
 export const isReplyOrForward = (header: Header): boolean =>
   REFERENCE_FIELDS.some((name) => readMessageIds(header, name).length > 0) ||
   (readThreadIndex(header)?.length ?? 0) > INDEX_ROOT_BYTES ||
-  COMMON_PREFIX.test(untaggedSubject(header)) ||
+  hasUsualPrefix(untaggedSubject(header)) ||
   (isGenerated(header) && hasTicketNumber(header));
 
 export const messageIdKeys = (header: Header): string[] => readMessageIds(header, 'message-id');
@@ -160,8 +166,8 @@ function replyKeys(header: Header): string[] {
   if (ids.length > 0) return index ? [...ids, indexKey(index)] : ids;
   const subject = untaggedSubject(header);
   const embedded = isAutomaticReply(header) && !hasTicketNumber(header) ? embeddedTopicKeys(header) : [];
-  if (!index) return COMMON_PREFIX.test(subject) ? [...parentTopicKeys(header), ...embedded] : embedded;
-  const isReply = index.length > INDEX_ROOT_BYTES || OUTLOOK_PREFIX.test(subject) || isAutomaticReply(header);
+  if (!index) return hasUsualPrefix(subject) ? [...parentTopicKeys(header), ...embedded] : embedded;
+  const isReply = index.length > INDEX_ROOT_BYTES || hasOutlookPrefix(subject) || isAutomaticReply(header);
   if (!isReply) return [];
   const hasTopic = firstValue(header, 'thread-topic') !== null;
   const threadTopic = hasTopic ? [topicKey(untaggedSubject(header, 'thread-topic'))] : [];
@@ -214,8 +220,7 @@ function readThreadIndex(header: Header): Buffer | null {
 
 export const indexKey = (index: Buffer): string => `index:${index.toString('hex', 0, INDEX_ROOT_BYTES)}`;
 
-const topicKey = (subject: string): string =>
-  `topic:${subject.replace(REPLY_PREFIXES, '').replace(/\s/g, '')}`;
+const topicKey = (subject: string): string => `topic:${stripReplyPrefixes(subject).replace(/\s/g, '')}`;
 
 const toTopicKeys = (parts: readonly string[]): string[] =>
   parts.map(topicKey).filter((key) => key !== topicKey(''));
@@ -240,6 +245,49 @@ function embeddedTopicKeys(header: Header): string[] {
   return [
     ...new Set([...parentTopicKeys(header), ...toTopicKeys([withoutNumbers, ...endings, ...parenthesised])]),
   ];
+}
+
+export const isTopicKey = (key: string): boolean => key.startsWith('topic:');
+
+/** Whether the key is made from a subject, which unrelated messages may share. */
+export const isSubjectKey = (key: string): boolean => isTopicKey(key) || key.startsWith('ticket:');
+
+/** The keys of the distinctive topics that these subjects contain. */
+export function containedTopicKeys(subjects: readonly string[]): string[] {
+  const texts = subjects
+    .flatMap((subject) => [subject.slice(0, TOPIC_CHARS_MAX), stripTags(subject)])
+    .flatMap((text) => [text, text.normalize('NFC'), text.normalize('NFD')]);
+  return [...new Set([...new Set(texts)].flatMap(listDistinctiveRuns))].map((run) => `topic:${run}`);
+}
+
+function listDistinctiveRuns(text: string): string[] {
+  const pieces = splitText(text);
+  const letterCounts = pieces.map((piece) => toWords(piece).join('').length);
+  const runs: string[] = [];
+  for (let start = 0; start < pieces.length; start += 1) {
+    const limit =
+      start < TOPIC_PIECES_MAX ? pieces.length : Math.min(pieces.length, start + TOPIC_PIECES_MAX);
+    let run = '';
+    let letters = 0;
+    let words = 0;
+    for (let end = start; end < limit; end += 1) {
+      run += pieces[end];
+      letters += letterCounts[end]!;
+      if (letterCounts[end]! > 0) words += 1;
+      const isSought = end - start < TOPIC_PIECES_MAX || pieces.length - end <= TOPIC_PIECES_MAX;
+      if (isSought && isDistinctive(letters, words)) runs.push(run);
+    }
+  }
+  return runs;
+}
+
+/** Every subject that the message shows: in its own header, and in those of attached or returned messages. */
+export function listSubjects(octets: Octets, root: MimeEntity): string[] {
+  const attached = [...walkEntities(root)].flatMap((entity) => readAttachedHeader(octets, entity) ?? []);
+  const subjects = [root.header, ...attached]
+    .flatMap((header) => [...fieldsNamed(header, 'subject'), ...fieldsNamed(header, 'thread-topic')])
+    .map(({ value }) => decodeEncodedWords(value, decodeLeniently));
+  return [...new Set(subjects)];
 }
 
 /** The key of the message with this decoded subject. */

@@ -29,7 +29,7 @@ export function conversationFacts(
   if (marks === CONVERSATION_MARK.visitor) return { isVisitorReply: true };
   return {
     conversation: marks & (CONVERSATION_MARK.visitor | CONVERSATION_MARK.portal) ? 'portal' : 'encrypted',
-    ...(marks & CONVERSATION_MARK.subjectHidden ? { wasSubjectHidden: true } : {}),
+    wasSubjectHidden: marks & CONVERSATION_MARK.subjectHidden ? true : undefined,
   };
 }
 

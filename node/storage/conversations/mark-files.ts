@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import type { ConversationFlags } from '#domain/policy/planning/conversation-marks.ts';
 
 const RETENTION_MONTHS = 24;
+const SHORT_RETENTION_MONTHS = 2;
 const FILE_NAME = /^\d{4}-\d\d\.[0-9a-f]{16}$/;
 const MARKS_RANGE = 16;
 
@@ -26,6 +27,14 @@ export const entryDigest = (entry: number): number => Math.floor(entry / MARKS_R
 export const entryMarks = (entry: number): ConversationFlags => entry % MARKS_RANGE;
 
 export const formatMonth = (atMs: number): string => new Date(atMs).toISOString().slice(0, 7);
+/** A file expires by its name, so one for short-lived marks is named after an earlier month. */
+export function formatShortLivedMonth(atMs: number): string {
+  const at = new Date(atMs);
+  return formatMonth(
+    Date.UTC(at.getUTCFullYear(), at.getUTCMonth() - RETENTION_MONTHS + SHORT_RETENTION_MONTHS),
+  );
+}
+
 export const newFileName = (month: string): string => `${month}.${randomBytes(8).toString('hex')}`;
 export const isMarkFile = (name: string): boolean => FILE_NAME.test(name);
 

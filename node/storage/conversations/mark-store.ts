@@ -2,6 +2,7 @@
 
 import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { memoised } from '#domain/kernel/memoised.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { ConversationFlags } from '#domain/policy/planning/conversation-marks.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -13,6 +14,7 @@ import {
   type FindMarks,
   fileSizes,
   formatMonth,
+  formatShortLivedMonth,
   isExpired,
   keyDigest,
   newFileName,
@@ -31,8 +33,8 @@ export interface MarkStore {
   readonly find: FindMarks;
   /** `pending`: a takeover may add marks shortly. `incomplete`: marks may be missing, for an unknown time. */
   state(): 'complete' | 'pending' | 'incomplete';
-  /** Resolves when the marks are on stable storage. */
-  add(keys: readonly string[], marks: ConversationFlags): Promise<void>;
+  /** Resolves when the marks are on stable storage. Short-lived ones expire two months after the current one. */
+  add(keys: readonly string[], marks: ConversationFlags, options?: { isShortLived: boolean }): Promise<void>;
   /** Deletes the files that have expired by `atMs`, and reads the others. */
   prune(atMs: number): Promise<void>;
   close(): Promise<void>;
@@ -42,7 +44,9 @@ export function openMarkStore(folder: string, nowMs: () => number): MarkStore {
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   let table = new MarkTable();
   const offsets = new Map<string, number>();
-  let ownFile: { readonly month: string; readonly lines: SyncedLines } | null = null;
+  /** The files that this process appends to, by the month in their name. */
+  const ownFiles = new Map<string, SyncedLines>();
+  let currentMonth = '';
   let refreshing: Promise<void> | null = null;
   let refreshedAtMs = -Infinity;
 
@@ -69,9 +73,9 @@ export function openMarkStore(folder: string, nowMs: () => number): MarkStore {
   }
 
   async function close(): Promise<void> {
-    const file = ownFile;
-    ownFile = null;
-    await file?.lines.close().catch(() => {}); // Whatever was confirmed has been synced.
+    const files = [...ownFiles.values()];
+    ownFiles.clear();
+    await Promise.allSettled(files.map((file) => file.close())); // Whatever was confirmed has been synced.
   }
 
   return {
@@ -85,12 +89,15 @@ export function openMarkStore(folder: string, nowMs: () => number): MarkStore {
       if (!flag) return 'complete';
       return Math.abs(nowMs() - flag.mtimeMs) < TAKEOVER_WAIT_MS ? 'pending' : 'incomplete';
     },
-    async add(keys, marks) {
-      const month = formatMonth(nowMs());
-      if (ownFile?.month !== month) void close();
-      ownFile ??= { month, lines: new SyncedLines(join(folder, newFileName(month))) };
+    async add(keys, marks, options) {
+      if (keys.length === 0) return;
+      const atMs = nowMs();
+      if (currentMonth !== formatMonth(atMs)) void close();
+      currentMonth = formatMonth(atMs);
+      const month = options?.isShortLived ? formatShortLivedMonth(atMs) : currentMonth;
+      const file = memoised(ownFiles, month, () => new SyncedLines(join(folder, newFileName(month))));
       const entries = keys.map((key) => toEntry(keyDigest(key), marks));
-      await ownFile.lines.append(...entries).catch((error: NodeJS.ErrnoException) => {
+      await file.append(...entries).catch((error: NodeJS.ErrnoException) => {
         if (error.syscall === 'fdatasync') void close(); // The next attempt starts a new file.
         throwUnavailable(error);
       });

@@ -90,8 +90,9 @@ async function previewWithHeader(draft: Draft, header: string | null, ports: Pre
   const parsed = composeDraft(draft, recipients, header, ports);
   const { mail, facts, policy } = await classify(
     parsed,
-    // The draft's references are unknown, so its conversation cannot be looked up.
-    ({ thread: _, ...request }) => ports.requestFacts(request),
+    // The draft's references are unknown, so only its subject can be looked up.
+    ({ thread, ...request }) =>
+      ports.requestFacts({ ...request, thread: thread && { ...thread, referenced: [], own: [] } }),
     (addresses) => ports.callMain('lookUpUsers', { addresses }),
   );
   const { scenarios, isComplete } = listScenarios(mail, policy.ruleSet, draft.reply || mayBeReply(parsed));

@@ -23,7 +23,7 @@ const TLS_PENDING: TlsLookupResult = { level: null, cause: '', error: 'the looku
 
 export interface PreviewerPorts
   extends Pick<ProtectContext, 'models' | 'settings' | 'layout' | 'hostname' | 'nowMs'>,
-    Pick<HandlerPorts, 'keys' | 'validator' | 'directory'> {
+    Pick<HandlerPorts, 'keys' | 'validator' | 'directory' | 'conversations'> {
   /** The pipeline's own handler. */
   readonly handleRequest: CallMain;
   readonly hasCorrespondedWith: CorrespondenceCheck;
@@ -41,6 +41,7 @@ export function createPreviewer(
     ports.directory,
     async () => true,
     async () => TLS_PENDING,
+    ports.conversations.find,
   );
   const requestFacts = createRuleSetCache(lookups);
   const hasCorrespondedWith = withCache(ports.hasCorrespondedWith);

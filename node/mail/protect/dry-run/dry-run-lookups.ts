@@ -8,7 +8,7 @@ import { createRequestHandler, type HandlerPorts } from '#node/mail/protect/requ
 import type { TlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
 import { listDiscoverySources } from '#node/pki/discovery/discovering-search.ts';
 import { withOverrides } from '#node/platform/ipc/port.ts';
-import { searchFiles } from '#node/storage/conversations/mark-files.ts';
+import { type FindMarks, searchFiles } from '#node/storage/conversations/mark-files.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type CorrespondenceCheck, restrictFacts } from './restricted-facts.ts';
 
@@ -25,6 +25,7 @@ export function createDryRunLookups(
   directory: HandlerPorts['directory'],
   hasCorrespondedWith: CorrespondenceCheck,
   lookUpTls: TlsLookup,
+  findMarks: FindMarks = (threadKeys) => searchFiles(layout.conversations, threadKeys),
 ) {
   const unsupported = (limitation: string) => async (): Promise<never> => {
     throw new Error(`the dry run ${limitation}`);
@@ -36,7 +37,7 @@ export function createDryRunLookups(
     directory,
     settings,
     conversations: {
-      find: (threadKeys) => searchFiles(layout.conversations, threadKeys),
+      find: findMarks,
       add: unsupported('records nothing'),
       state: () => 'complete',
     },

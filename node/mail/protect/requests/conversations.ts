@@ -6,8 +6,10 @@
 import { join } from 'node:path';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { parseConversationReference } from '#domain/mail/conversation-reference.ts';
+import { listCandidates } from '#domain/mail/subject-phrases.ts';
 import {
   BARE_FORWARD_KEY,
+  isSubjectKey,
   TAG_KEY,
   toFallbackKey,
   toNoticeKey,
@@ -17,40 +19,127 @@ import { flattenConditions } from '#domain/policy/conditions/condition.ts';
 import { CONVERSATION_MARK, type ConversationFlags } from '#domain/policy/planning/conversation-marks.ts';
 import { createRetentionClock } from '#node/platform/clock/retention-clock.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
+import type { Request } from '#node/platform/ipc/port.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { MarkStore } from '#node/storage/conversations/mark-store.ts';
 import { parseNoticeMessageId } from '#node/storage/trace/notice-trace.ts';
 import type { ProtectContext } from '../context/context.ts';
-import type { FactsRequest } from '../pipeline/contracts/requests.ts';
+import type { FactsRequest, FactsResponse, MainPort } from '../pipeline/contracts/requests.ts';
+import { findHiddenSubject, listSupersededKeys, recordHiddenSubject } from './hidden-subjects.ts';
 import type { ReplyOrder } from './reply-order.ts';
 
 const VISITOR_ID = /^<\w{26}\.secure-contact@/i;
 const CLOUD_ID_DOMAIN = /(?:^mail\.gmail|\.outlook)\.com$/;
 const PORTAL_ID = /^<[0-9A-HJKMNP-TV-Z]{26}@(.+)>$/;
 
-export interface ConversationPorts extends Pick<ProtectContext, 'models'> {
+export interface ConversationPorts extends Pick<ProtectContext, 'models' | 'nowMs'> {
   readonly settings: Pick<Settings, 'hostname' | 'portal'>;
   readonly conversations: Pick<MarkStore, 'find' | 'add' | 'state'>;
   readonly replyOrder?: ReplyOrder;
   readonly hasOtherGateways?: () => boolean;
 }
 
-/** Returns why a message without marks has to be deferred, or null. Mail from outside neither waits nor defers a reply. */
+interface Lookup {
+  /** The phrases in the message's subjects; null if there are too many. */
+  readonly candidates: readonly string[] | null;
+  /** Why the message has to be deferred if it has no marks. */
+  readonly threadWaitReason: string | null;
+  /** Why it has to be deferred unless it is known to repeat a hidden subject. */
+  readonly subjectWaitReason: string | null;
+}
+
+type ConversationFacts = Pick<
+  FactsResponse,
+  'conversationMarks' | 'hasFallbackMarks' | 'isMatchedBySubject' | 'repeatsHiddenSubject'
+>;
+
+/** Must precede the search for marks, which an original adds before it leaves the spool. Mail from outside never waits. */
 export async function awaitOriginals(
   { replyOrder }: ConversationPorts,
-  { spoolId, zone, thread }: FactsRequest,
-): Promise<string | null> {
-  if (!replyOrder || spoolId === undefined || !thread) return null;
-  const isInside = zone === 'inside';
-  replyOrder.identify(spoolId, isInside ? { messageId: thread.own[0], keys: thread.markable } : undefined);
-  return isInside ? replyOrder.reasonToWait(spoolId, thread.referenced) : null;
+  { spoolId, zone, thread, sender, recipients }: FactsRequest,
+): Promise<Lookup> {
+  const candidates = listCandidates(thread?.subjects ?? []);
+  const withoutWait = { candidates, threadWaitReason: null, subjectWaitReason: null };
+  if (!replyOrder || spoolId === undefined || !thread) return withoutWait;
+  if (zone !== 'inside') {
+    replyOrder.identify(spoolId);
+    return withoutWait;
+  }
+  const subject = { text: thread.subjects[0] ?? '', sender, recipients };
+  replyOrder.identify(spoolId, { messageId: thread.own[0], keys: thread.markable, subject });
+  return {
+    candidates,
+    threadWaitReason: await replyOrder.reasonToWait(spoolId, thread.referenced),
+    subjectWaitReason: await replyOrder.reasonToWaitForSubject(spoolId, candidates ?? []),
+  };
+}
+
+/** Throws to defer the message if marks are expected shortly. */
+export async function findConversationFacts(
+  ports: ConversationPorts,
+  request: FactsRequest,
+  {
+    author,
+    ruleSetRef: { organisation },
+    recipients,
+  }: Pick<FactsResponse, 'author' | 'ruleSetRef' | 'recipients'>,
+  { candidates, threadWaitReason, subjectWaitReason }: Lookup,
+): Promise<ConversationFacts> {
+  const { thread } = request;
+  if (!thread) return {};
+  const isRedirected = request.zone === 'inside' && (request.claim.isForwarded || author.address === null);
+  const keys = isRedirected ? [...thread.referenced, ...thread.own] : thread.referenced;
+  const threadMarks = await findConversation(ports, keys, organisation);
+  const subjectMarks = await findHiddenSubject(ports.conversations, {
+    organisation,
+    spoolId: thread.spoolId,
+    subjects: thread.subjects,
+    candidates,
+    sender: author.address ?? request.sender,
+    recipients: recipients.flatMap(({ address, isInternal }) => (isInternal ? [] : address)),
+    timesMs: [request.receivedAtMs, ports.nowMs()],
+    async isInHiddenThread() {
+      const ids = keys.filter((key) => !isSubjectKey(key));
+      return hidesSubject(threadMarks) && hidesSubject(await findConversation(ports, ids, organisation));
+    },
+  });
+  const repeatsHiddenSubject = hidesSubject(subjectMarks) || undefined;
+  const waitReason = (threadMarks === 0 ? threadWaitReason : null) ?? subjectWaitReason;
+  if (waitReason !== null && !repeatsHiddenSubject)
+    throw Object.assign(new Error(waitReason), { code: 'unavailable' });
+  // Any other mark would take from a visitor the emailed code that opens replies.
+  if (threadMarks === CONVERSATION_MARK.visitor)
+    return { conversationMarks: threadMarks, repeatsHiddenSubject };
+  const linkedMarks = threadMarks || getFallbackMarksIfPartitioned(ports, request);
+  const conversationMarks = linkedMarks | subjectMarks;
+  if (conversationMarks !== 0)
+    return { conversationMarks, repeatsHiddenSubject, isMatchedBySubject: linkedMarks === 0 || undefined };
+  if (!isPresumedProtected(ports, request)) return {};
+  return {
+    conversationMarks: CONVERSATION_MARK.encrypted | CONVERSATION_MARK.subjectHidden,
+    hasFallbackMarks: true,
+  };
+}
+
+const hidesSubject = (marks: ConversationFlags): boolean => (marks & CONVERSATION_MARK.subjectHidden) !== 0;
+
+/** Resolves when the marks are on stable storage. */
+export async function recordConversation(
+  { conversations, nowMs }: ConversationPorts,
+  { keys, marks, hiddenSubject }: Request<MainPort['markConversation']>,
+): Promise<void> {
+  const superseded = await listSupersededKeys(conversations, keys, marks);
+  await Promise.all([
+    hiddenSubject && recordHiddenSubject(conversations, hiddenSubject, nowMs()),
+    conversations.add([...superseded, ...keys], marks),
+  ]);
 }
 
 /**
  * During a partition, a forward without references counts as protected: another gateway may have decrypted
  * its original.
  */
-export function getFallbackMarksIfPartitioned(
+function getFallbackMarksIfPartitioned(
   { replyOrder }: ConversationPorts,
   { zone, thread }: FactsRequest,
 ): ConversationFlags {

@@ -1,5 +1,6 @@
 /** Keeps a reply from being decided before the gateway can know whether its conversation is protected. */
 
+import { listPhrases, toMailingPattern } from '#domain/mail/subject-phrases.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type ClusterView, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
@@ -9,20 +10,32 @@ const CATCH_UP_MS = 5000;
 /** Counts from when a message enters a worker. After that, replies are deferred instead of waiting in their workers. */
 const PARSE_WAIT_MS = 5000;
 
+const UNREAD_REASON = 'an earlier message, which may belong to the conversation, has not been read yet';
+
 interface Unparsed {
   readonly deadlineMs: number;
   readonly parsed: PromiseWithResolvers<void>;
+}
+
+interface Subject {
+  readonly text: string;
+  readonly sender: string | null;
+  readonly recipients: readonly string[];
 }
 
 interface Identity {
   readonly messageId: string | undefined;
   /** The thread keys under which it will be marked if it is protected. */
   readonly keys: readonly string[];
+  readonly subject?: Subject;
 }
 
 interface Original extends Identity {
   readonly spoolId: string;
   readonly acceptedAtMs: number;
+  /** Those phrases of its subject that apply to any sender and recipient. */
+  readonly distinctivePhrases: readonly string[];
+  readonly mailingPattern: string;
 }
 
 export class ReplyOrder {
@@ -35,7 +48,7 @@ export class ReplyOrder {
   /** By spool id. */
   readonly #unparsed = new Map<string, Unparsed>();
   readonly #identities = new Map<string, Original>();
-  /** By thread key, oldest first. */
+  /** By thread key and by the phrases of their subjects, oldest first. */
   readonly #originals = new Map<string, Original[]>();
   /** The original that each reply found in the spool at its latest attempt. */
   readonly #awaited = new Map<string, string>();
@@ -79,8 +92,17 @@ export class ReplyOrder {
   identify(spoolId: string, identity?: Identity): void {
     this.#unparsed.get(spoolId)?.parsed.resolve();
     if (!this.#unparsed.delete(spoolId) || identity === undefined) return;
-    const keys = [...new Set(identity.keys)];
-    const original = { ...identity, keys, spoolId, acceptedAtMs: getAcceptanceTime(spoolId) };
+    const subject = identity.subject?.text ?? '';
+    const phrases = listPhrases(subject);
+    const keys = [...new Set([...identity.keys, ...phrases.map(({ text }) => text)])];
+    const original = {
+      ...identity,
+      keys,
+      spoolId,
+      acceptedAtMs: getAcceptanceTime(spoolId),
+      distinctivePhrases: phrases.flatMap(({ text, isDistinctive }) => (isDistinctive ? text : [])),
+      mailingPattern: toMailingPattern(subject),
+    };
     this.#identities.set(spoolId, original);
     for (const key of keys) {
       const originals = this.#originals.get(key) ?? [];
@@ -118,15 +140,37 @@ export class ReplyOrder {
     const keys = referenced.filter((key) => key !== messageId);
     if (keys.length === 0) return null;
     if (this.#nowMs() < this.#caughtUpAtMs) return 'the gateway is catching up on protected conversations';
-    if (await this.#hasUnparsedPredecessor(spoolId))
-      return 'an earlier message, which may belong to the conversation, has not been read yet';
+    if (this.#hasQueuedPredecessor(spoolId) || !(await this.#awaitParsing(spoolId))) return UNREAD_REASON;
+    return this.#awaitOriginal(spoolId, keys, () => true);
+  }
+
+  /**
+   * Why one of these phrases may still be recorded as hidden, or null. Nearly every message has a subject, so only one with
+   * a prefix is deferred for a message that cannot be read soon.
+   */
+  async reasonToWaitForSubject(spoolId: string, phrases: readonly string[]): Promise<string | null> {
+    const message = this.#identities.get(spoolId);
+    if (message?.subject === undefined || phrases.length === 0) return null;
+    const isUnread = !(await this.#awaitParsing(spoolId)) || this.#hasQueuedPredecessor(spoolId);
+    if (isUnread && /[:：]/.test(message.subject.text)) return UNREAD_REASON;
+    return this.#awaitOriginal(spoolId, phrases, (original, phrase) => mayRepeat(message, original, phrase));
+  }
+
+  #awaitOriginal(
+    spoolId: string,
+    keys: readonly string[],
+    applies: (original: Original, key: string) => boolean,
+  ): string | null {
+    const messageId = this.#identities.get(spoolId)?.messageId;
     const acceptedAtMs = getAcceptanceTime(spoolId);
     // A mail server may submit one message in several parts.
     const isOriginal = (other: Original): boolean =>
       other.acceptedAtMs < acceptedAtMs && (messageId === undefined || other.messageId !== messageId);
     for (const key of keys) {
       // The latest one, because it usually leaves last.
-      const original = this.#originals.get(key)?.findLast(isOriginal);
+      const original = this.#originals
+        .get(key)
+        ?.findLast((other) => isOriginal(other) && applies(other, key));
       if (original === undefined) continue;
       this.#awaited.set(spoolId, original.spoolId);
       return 'an earlier message of the conversation is still waiting';
@@ -134,22 +178,36 @@ export class ReplyOrder {
     return null;
   }
 
-  async #hasUnparsedPredecessor(spoolId: string): Promise<boolean> {
+  #hasQueuedPredecessor(spoolId: string): boolean {
     const [oldest] = this.#queued;
-    if (oldest !== undefined && isOlder(oldest, spoolId)) return true;
+    return oldest !== undefined && isOlder(oldest, spoolId);
+  }
+
+  /** Returns whether the older messages that are in a worker have been parsed in time. */
+  async #awaitParsing(spoolId: string): Promise<boolean> {
     for (const [otherId, { deadlineMs, parsed }] of [...this.#unparsed]) {
       if (!isOlder(otherId, spoolId)) continue;
       const waitMs = deadlineMs - this.#nowMs();
       if (waitMs > 0) await withTimeout(parsed.promise, waitMs);
-      if (this.#unparsed.get(otherId)?.parsed === parsed) return true;
+      if (this.#unparsed.get(otherId)?.parsed === parsed) return false;
     }
-    return false;
+    return true;
   }
 
   #dequeue(spoolId: string): void {
     const index = this.#queued.indexOf(spoolId);
     if (index >= 0) this.#queued.splice(index, 1);
   }
+}
+
+/** The messages of a mailing do not wait for each other: one that is deferred would hold up all the rest. */
+function mayRepeat({ subject, mailingPattern }: Original, original: Original, phrase: string): boolean {
+  const isSameSender = subject?.sender === original.subject?.sender;
+  if (isSameSender && mailingPattern === original.mailingPattern) return false;
+  if (original.distinctivePhrases.includes(phrase)) return true;
+  if (mailingPattern === phrase) return false;
+  const recipients = new Set(original.subject?.recipients);
+  return isSameSender || subject?.recipients.some((address) => recipients.has(address)) === true;
 }
 
 const getAcceptanceTime = (spoolId: string): number => parseSpoolIdTime(spoolId) ?? 0;

@@ -13,7 +13,6 @@ import {
 } from '#domain/mail/author.ts';
 import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
 import type { PublicSigners, SignMethod, UserFacts } from '#domain/policy/facts.ts';
-import { CONVERSATION_MARK } from '#domain/policy/planning/conversation-marks.ts';
 import { referencedFields } from '#domain/policy/planning/decision-record.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
@@ -71,9 +70,8 @@ import { hasContentConditions, listContentDrafts } from './content-drafts.ts';
 import {
   awaitOriginals,
   type ConversationPorts,
-  findConversation,
-  getFallbackMarksIfPartitioned,
-  isPresumedProtected,
+  findConversationFacts,
+  recordConversation,
 } from './conversations.ts';
 import { findEntitledKeys } from './entitled-keys.ts';
 import type { PastStateLoader } from './past-state.ts';
@@ -134,24 +132,14 @@ export function createRequestHandler(ports: HandlerPorts): CallMain {
     challengeExpected: (message) => ports.challenges.isExpected(message),
     challengeResponse: async (message) => ({ response: await ports.challenges.respond(message) }),
     facts: async (params) => {
-      const waitReason = await awaitOriginals(ports, params);
+      const lookup = await awaitOriginals(ports, params);
       if (params.logHead) await ports.awaitLogHead?.(params.logHead);
       await ports.activateCertificates?.(params.recipients);
       const facts = await gatherFacts(ports, params);
-      const { referenced = [], own = [] } = params.thread ?? {};
-      const isRedirected =
-        params.zone === 'inside' && (params.claim.isForwarded || facts.author.address === null);
-      const keys = isRedirected ? [...referenced, ...own] : referenced;
-      const knownMarks = await findConversation(ports, keys, facts.ruleSetRef.organisation);
-      if (knownMarks === 0 && waitReason !== null)
-        throw Object.assign(new Error(waitReason), { code: 'unavailable' });
-      const conversationMarks = knownMarks || getFallbackMarksIfPartitioned(ports, params);
-      if (conversationMarks !== 0) return { ...facts, conversationMarks };
-      if (!isPresumedProtected(ports, params)) return facts;
-      return { ...facts, conversationMarks: CONVERSATION_MARK.encrypted, hasFallbackMarks: true };
+      return { ...facts, ...(await findConversationFacts(ports, params, facts, lookup)) };
     },
-    markConversation: async ({ keys, marks }) => {
-      await ports.conversations.add(keys, marks);
+    markConversation: async (params) => {
+      await recordConversation(ports, params);
       return { hasOtherGateways: ports.hasOtherGateways?.() ?? false };
     },
     factsAtAcceptance: (params) => factsAtAcceptance(ports, params),
@@ -284,9 +272,10 @@ async function gatherFacts(ports: HandlerPorts, request: FactsRequest): Promise<
     const recipients = await Promise.all(
       request.recipients.map(async (address) => ({
         ...(await getKeys(address)),
-        ...(scope.getRecipientRuleSet(address).organisation !== scope.ruleSetRef.organisation && {
-          senderUser: visibleSenderFacts(scope.getRecipientRuleSet(address)),
-        }),
+        senderUser:
+          scope.getRecipientRuleSet(address).organisation === scope.ruleSetRef.organisation
+            ? undefined
+            : visibleSenderFacts(scope.getRecipientRuleSet(address)),
         absent: await findAbsence(models, address, request, scope, getKeys),
       })),
     );
@@ -299,10 +288,10 @@ async function gatherFacts(ports: HandlerPorts, request: FactsRequest): Promise<
       senderUser: visibleSenderFacts(scope.ruleSetRef),
       validationRevision: `${revision} ${ports.validator.revision}`,
       recipients,
-      ...(signers.length > 0 && { publicSigners: signers }),
+      publicSigners: signers.length > 0 ? signers : undefined,
       ...gatherFromSigners(ports, facts, request),
-      ...(clockUncertainty && { clockUncertainty }),
-      ...(clockSlackMs > 0 && { clockSlackMs }),
+      clockUncertainty: clockUncertainty ?? undefined,
+      clockSlackMs: clockSlackMs > 0 ? clockSlackMs : undefined,
     };
   }
 }
@@ -370,27 +359,29 @@ function gatherPolicyFacts(
     newRuleSets: scope.newRuleSets,
     ...scope.owners,
     draftFields: [...models.policy.drafts()].flatMap(listTestedFields),
-    ...([...models.policy.drafts()].some(hasContentConditions) && { hasContentDraft: true }),
+    hasContentDraft: [...models.policy.drafts()].some(hasContentConditions) || undefined,
     pdfPolicy: models.pdf.policy,
     passwordCommands: [...Object.values(models.pdf.policy.commands), models.webmail.policy.resetCommand],
-    ...(models.webmail.hasServers() && { webmailReset: models.webmail.policy.resetCommand }),
+    webmailReset: models.webmail.hasServers() ? models.webmail.policy.resetCommand : undefined,
     ...gatherSenderControlFacts(models, author.address),
-    ...(provider && { numberRules: { defaultCountry, countries } }),
-    ...(uploadLinks &&
-      models.webmail.hasServers() &&
-      models.webmail.policy.url !== null && { uploadCommand }),
+    numberRules: provider ? { defaultCountry, countries } : undefined,
+    uploadCommand:
+      uploadLinks && models.webmail.hasServers() && models.webmail.policy.url !== null
+        ? uploadCommand
+        : undefined,
     sender: sender === null ? null : senderFacts(sender),
     author,
-    ...(author.address !== null && !models.users.mayHaveSeat(author.address) && { authorLacksSeat: true }),
+    authorLacksSeat: (author.address !== null && !models.users.mayHaveSeat(author.address)) || undefined,
     authorKey: author.address === null ? null : findExistingOpenPgpKey(models, author.address, nowMs),
     senderLanguage: isLocal ? getAddressLanguage(models, senderAddress) : null,
     senderNotices: isLocal
       ? models.notices.findTemplate(senderAddress, models.users.findOrganisation(senderAddress))
       : undefined,
     externalSender: zone === 'inside' ? findExternalSender(claim, sender, author, localUsers) : null,
-    ...(zone === 'inside' &&
-      author.address === null &&
-      claim.from !== null && { fromDomains: listLocalDomains(claim.from, localUsers) }),
+    fromDomains:
+      zone === 'inside' && author.address === null && claim.from !== null
+        ? listLocalDomains(claim.from, localUsers)
+        : undefined,
     cloud: resolveCloudRouting(models.cloudServers, request),
   };
 }

@@ -9,9 +9,11 @@ import { originalMessageKeys, parseAutomaticMessage } from '#domain/mail/automat
 import { classifyMessage } from '#domain/mail/classify.ts';
 import type { ClassifiedMail, ParsedMail } from '#domain/mail/stages.ts';
 import {
+  listSubjects,
   meetingKeys,
   messageIdKeys,
   ownThreadKeys,
+  recalledKeys,
   referencedKeys,
   tagKeys,
 } from '#domain/mail/thread-keys.ts';
@@ -75,20 +77,24 @@ export async function classify<Policy extends { readonly ruleSet: CompiledRuleSe
     claim: parseAuthorClaim(inspected.entity, header.envelope),
     zone: header.session.zone,
     listener: header.session.listener,
-    ...(header.session.cloud && { cloud: header.session.cloud }),
+    cloud: header.session.cloud,
     receivedAtMs: header.session.receivedAtMs,
     thread: {
       referenced: [
         ...referencedKeys(inspected.octets, inspected.entity),
         ...attachedKeys,
         ...(automatic ? originalMessageKeys(automatic) : []),
-        ...(header.session.zone === 'inside' ? tagKeys(entity.header) : []),
+        ...(header.session.zone === 'inside'
+          ? [...tagKeys(entity.header), ...recalledKeys(inspected.octets, inspected.entity)]
+          : []),
       ],
       own: messageIdKeys(entity.header),
       markable:
         header.session.zone === 'inside'
           ? [...ownThreadKeys(entity.header), ...meetingKeys(inspected.octets, inspected.entity)]
           : [],
+      subjects: header.session.zone === 'inside' ? listSubjects(inspected.octets, inspected.entity) : [],
+      spoolId: header.spoolId,
     },
   };
   const envelopeRecipients = header.envelope.recipients.map((recipient) => recipient.address);
@@ -101,7 +107,7 @@ export async function classify<Policy extends { readonly ruleSet: CompiledRuleSe
     const policyContext = await requestFacts({
       ...request,
       recipients: [...envelopeRecipients, ...ruleAddresses],
-      ...(allowedMethods.size > 0 && { allowedMethods }),
+      allowedMethods: allowedMethods.size > 0 ? allowedMethods : undefined,
     });
     const commands = effectiveCommands(policyContext.policy.ruleSet.source.commands);
     let classified = withSubjectNumber(
@@ -152,7 +158,7 @@ export async function classify<Policy extends { readonly ruleSet: CompiledRuleSe
         ...classified.facts,
         attachments,
         isCalendar,
-        ...(followsProof && { refersToProof: followsProof }),
+        refersToProof: followsProof || undefined,
       },
       octets,
       entity,

@@ -160,7 +160,7 @@ export interface FactsRequest {
   readonly zone: Zone;
   /** The listener that accepted the message, if any. */
   readonly listener?: string;
-  readonly cloud?: CloudOrigin;
+  readonly cloud?: CloudOrigin | undefined;
   readonly receivedAtMs: number;
   readonly recipients: readonly string[];
   /** Set if the message is about to be decided, and so may have to wait for the one that it replies to. */
@@ -174,9 +174,13 @@ export interface FactsRequest {
     readonly own: readonly string[];
     /** The keys under which later messages will refer to it. Empty for a message from outside. */
     readonly markable: readonly string[];
+    /** The subjects that it shows, its own first. Empty for a message from outside. */
+    readonly subjects: readonly string[];
+    /** Its spool id, whether or not it is about to be decided. */
+    readonly spoolId: string;
   };
   /** The methods that the rule allows, for recipients whose own key is of another kind. */
-  readonly allowedMethods?: ReadonlyMap<string, readonly SignMethod[]>;
+  readonly allowedMethods?: ReadonlyMap<string, readonly SignMethod[]> | undefined;
   /** In a dry run by an operator of one organisation: that organisation. */
   readonly restrictedTo?: string;
   /** The positions of the rule sets that the worker has cached, which are not sent again. */
@@ -220,6 +224,10 @@ export interface FactsResponse {
   readonly conversationMarks?: ConversationFlags;
   /** They stand in for marks that may be missing, and are not recorded for the whole conversation. */
   readonly hasFallbackMarks?: true;
+  /** The message has them only because its subject contains a hidden one. */
+  readonly isMatchedBySubject?: true | undefined;
+  /** See `MailFacts`. */
+  readonly repeatsHiddenSubject?: true | undefined;
   readonly sender: SenderFacts | null;
   readonly author: Author;
   readonly authorLacksSeat?: true;
@@ -273,6 +281,23 @@ export interface UploadLinksRequest {
   readonly messageId: string;
   /** False if the message cannot be changed, so that the sender must pass the links on. */
   readonly linksWereAdded: boolean;
+}
+
+/** A subject that the gateway keeps from being read. */
+export interface HiddenSubject {
+  readonly spoolId: string;
+  readonly organisation: string;
+  readonly subject: string;
+  /**
+   * Whose later messages it applies to. `everyone`: the whole organisation's or, for a short subject, the sender's and
+   * those to the recipients. `recipients`: only the latter. `method`: no rule hides it, but a PDF or webmail does not show
+   * it, so it only continues the conversation, and only if it is not short.
+   */
+  readonly reach: 'everyone' | 'recipients' | 'method';
+  readonly sender: string | null;
+  readonly recipients: readonly string[];
+  /** It contains a subject that was hidden before. */
+  readonly isRepeated: boolean;
 }
 
 export interface MainPort {
@@ -339,7 +364,11 @@ export interface MainPort {
   letterhead(request: Pick<Notice, 'from' | 'to' | 'language'>): Letterhead;
   /** Remembered for later emails to this recipient. */
   recordCorrespondence(request: Correspondence): null;
-  markConversation(request: { keys: readonly string[]; marks: ConversationFlags }): {
+  markConversation(request: {
+    keys: readonly string[];
+    marks: ConversationFlags;
+    hiddenSubject?: HiddenSubject | undefined;
+  }): {
     hasOtherGateways: boolean;
   };
   /** Resolves once the recall is recorded for the webmail servers. */

@@ -10,9 +10,9 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import type { FailureName } from '#domain/kernel/outcome.ts';
 import { canAutoReply } from '#domain/mail/notices/notice.ts';
 import type { DecryptedMail } from '#domain/mail/stages.ts';
-import { decodeTextPart, findInlineTexts, isHtml } from '#domain/mail/structure/text-parts.ts';
+import { readRequestText } from '#domain/mail/structure/request-text.ts';
 import { findRecalledTopic } from '#domain/partners/webmail/outlook-recall.ts';
-import { parseRequestedChange, stripMarkup } from '#domain/partners/webmail/recall-request.ts';
+import { parseRequestedChange } from '#domain/partners/webmail/recall-request.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { hasReference, topicDigest, verifyReference } from '#node/partners/webmail-accounts/recall-offer.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
@@ -82,7 +82,9 @@ async function isRequestAccepted(
   { keys, callMain }: Ports,
 ): Promise<boolean> {
   // A reply's subject repeats the notice's, which can begin with any word.
-  const change = parseRequestedChange(reference === message.facts.subject ? reference : extractText(message));
+  const change = parseRequestedChange(
+    reference === message.facts.subject ? reference : readRequestText(message.octets, message.entity),
+  );
   if (change === null) return false;
   // An assistant may reply to their own notice on the author's behalf.
   for (const sender of new Set([author, message.header.envelope.sender ?? author])) {
@@ -100,12 +102,6 @@ async function isRequestAccepted(
   return false;
 }
 
-function extractText({ entity, octets }: DecryptedMail): string {
-  const [first] = findInlineTexts(entity);
-  const text = (first && decodeTextPart(octets, first)) ?? '';
-  return first && isHtml(first) ? stripMarkup(text) : text;
-}
-
 /** The recall itself is delivered only to recipients who got the original by email. */
 async function handleOutlookRecall(
   message: DecryptedMail,
@@ -114,7 +110,11 @@ async function handleOutlookRecall(
 ): Promise<Plans> {
   const { author, subject, receivedAtMs } = message.facts;
   const recalled =
-    author === null ? null : findRecalledTopic(message.entity.header, subject, () => extractText(message));
+    author === null
+      ? null
+      : findRecalledTopic(message.entity.header, subject, () =>
+          readRequestText(message.octets, message.entity),
+        );
   if (author === null || recalled === null) return plans;
   const topic = await topicDigest(keys, author, recalled);
   const request = { spoolId: message.header.spoolId, sender: author, change: { action: 'recall' } } as const;

@@ -3,6 +3,7 @@ import type { MarkedConversation } from '#domain/mail/conversation-reference.ts'
 import type { PlannedMail } from '#domain/mail/stages.ts';
 import { findBrowserOrigin } from '#domain/mail/structure/verdict.ts';
 import {
+  isSubjectKey,
   meetingKeys,
   messageIdKeys,
   ownThreadKeys,
@@ -17,42 +18,49 @@ import {
 import { causesNotices } from '#domain/policy/planning/notice-signing.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
-import type { CallMain, PolicyContext } from '../contracts/requests.ts';
+import type { CallMain, PolicyContext, PolicySnapshot } from '../contracts/requests.ts';
+import { describeHiddenSubject, withoutConversation } from './hidden-subject.ts';
 
 /** Returns undefined if the conversation is not protected. */
 export async function markConversation(
   message: PlannedMail,
-  { facts, getPolicy }: PolicyContext<{ readonly ruleSet: CompiledRuleSet }>,
+  context: PolicyContext<PolicySnapshot>,
   callMain: CallMain,
 ): Promise<MarkedConversation | undefined> {
+  const { facts, getPolicy } = context;
   const inherited = facts.hasFallbackMarks ? 0 : (facts.conversationMarks ?? 0);
-  const isEncrypted = message.plans.some((plan) =>
-    startsConversation(message, plan, getPolicy(plan.recipient).ruleSet),
-  );
+  const getRuleSet = (recipient: string): CompiledRuleSet => getPolicy(recipient).ruleSet;
+  const isConfidentialItself = (mail: PlannedMail): boolean =>
+    mail.plans.some((plan) => startsConversation(mail, plan, getRuleSet(plan.recipient)));
   const marks =
     inherited |
     getBrowserMark(message, inherited) |
-    (isEncrypted ? CONVERSATION_MARK.encrypted | getSubjectMark(message) : 0);
+    (isConfidentialItself(message) ? CONVERSATION_MARK.encrypted | getSubjectMark(message) : 0);
   const presumed = facts.hasFallbackMarks ? messageIdKeys(message.entity.header).map(toFallbackKey) : [];
   if (presumed.length > 0)
     await callMain('markConversation', { keys: presumed, marks: CONVERSATION_MARK.encrypted });
-  if (marks === 0) return undefined;
+  const hiddenSubject = describeHiddenSubject(message, context);
+  if (marks === 0 && !hiddenSubject) return undefined;
+  // A subject that only matched is not recorded again, or it would never expire.
+  const isOnlyMatched =
+    facts.isMatchedBySubject && !isConfidentialItself(withoutConversation(message, getRuleSet));
+  const keys = marks === 0 ? [] : listKeys(message).filter((key) => !(isOnlyMatched && isSubjectKey(key)));
+  const { hasOtherGateways } = await callMain('markConversation', { keys, marks, hiddenSubject });
+  return marks === 0 ? undefined : { marks, hasOtherGateways };
+}
+
+function listKeys(message: PlannedMail): string[] {
   // The header inside the encryption may differ from the outer one.
   const forms = new Map(
     [message, ...message.versions.values()].map(({ entity, octets }) => [entity, octets]),
   );
-  const keys = [
-    ...new Set(
-      [...forms].flatMap(([entity, octets]) => [
-        ...ownThreadKeys(entity.header),
-        ...meetingKeys(octets, entity),
-      ]),
-    ),
-  ];
+  const keys = [...forms].flatMap(([entity, octets]) => [
+    ...ownThreadKeys(entity.header),
+    ...meetingKeys(octets, entity),
+  ]);
   if (message.plans.some(({ copies }) => copies.some(causesNotices)))
     keys.push(toNoticeKey(message.header.spoolId));
-  const { hasOtherGateways } = await callMain('markConversation', { keys, marks });
-  return { marks, hasOtherGateways };
+  return [...new Set(keys)];
 }
 
 function getBrowserMark({ header }: PlannedMail, inherited: ConversationFlags): ConversationFlags {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { listCandidates } from '#domain/mail/subject-phrases.ts';
 import { ReplyOrder } from '#node/mail/protect/requests/reply-order.ts';
 import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
@@ -77,4 +78,23 @@ it('waits only briefly for other gateways', async () => {
   }
   order.updateCluster({ self: 'gw', quorum: true, members });
   assert.match((await order.reasonToWait(reply, ['<original@a>'])) ?? '', /catching up/);
+});
+
+it('defers a message that contains the subject of one in the spool, but not the rest of a mailing', async () => {
+  async function waits(first: string, text: string, sender = 'ann@a', recipient = 'gp@b'): Promise<boolean> {
+    const order = new ReplyOrder();
+    order.enter(original);
+    order.enter(reply);
+    order.identify(reply, { ...identity('<reply@a>'), subject: { text, sender, recipients: [recipient] } });
+    const reason = order.reasonToWaitForSubject(reply, listCandidates([text])!);
+    const subject = { text: first, sender: 'ann@a', recipients: ['gp@b'] };
+    order.identify(original, { ...identity('<original@a>'), subject });
+    return (await reason) !== null;
+  }
+  assert.ok(await waits('Jane Wombat HIV clinic', 'About Jane Wombat HIV clinic', 'bob@a', 'lab@c'));
+  assert.ok(await waits('[secure] Jane Wombat HIV clinic', 'Jane Wombat HIV clinic'));
+  assert.ok(await waits('Biopsy', 'Read: Biopsy', 'bob@a'));
+  assert.ok(await waits('Biopsy', 'Read: Biopsy', 'ann@a', 'lab@c'));
+  assert.equal(await waits('Biopsy', 'Read: Biopsy', 'bob@a', 'lab@c'), false);
+  assert.equal(await waits('[#1] Your request has been closed', '[#2] Your request has been closed'), false);
 });
