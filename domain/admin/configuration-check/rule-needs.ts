@@ -11,11 +11,7 @@ import { compileNamedLists, type NamedLists } from '#domain/policy/conditions/na
 import { partialMatch } from '#domain/policy/conditions/partial-match.ts';
 import { conjuncts } from '#domain/policy/conditions/rule-overlap.ts';
 import type { Direction, MailFacts, Method, RecipientFacts } from '#domain/policy/facts.ts';
-import {
-  leavesUnencrypted,
-  planWithCommands,
-  withSecureCommand,
-} from '#domain/policy/planning/plan-commands.ts';
+import { leavesUnencrypted, planStrictest, withSecureCommand } from '#domain/policy/planning/variants.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { isEnforced, type Rule } from '#domain/policy/rules/rule.ts';
@@ -145,7 +141,8 @@ export function ignoresSecureCommand(ruleSet: RuleSet, domains: readonly string[
       sizeBytes: 1,
       filesBytes: 0,
     });
-    return leavesUnencrypted(planWithCommands(ordinary, mail, recipient, []), mail, recipient);
+    const context = { ruleSet: ordinary, mail, recipient, overrides: [] };
+    return leavesUnencrypted(planStrictest(context), context);
   });
 }
 

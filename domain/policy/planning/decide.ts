@@ -1,24 +1,39 @@
 /**
  * Decides what happens to a message, given its facts and a rule set. Pure, and shared by the mail pipeline, dry runs,
  * the replay of past decisions and the testing of a draft against recent mail.
+ *
+ * A message is encrypted for one of two reasons:
+ *
+ * - A rule says so. The first rule that matches applies (plan-rule.ts), or the safest if that is uncertain
+ *   (plan-uncertain.ts). Commands, keywords and conversations can only make the result stricter (variants.ts).
+ * - Its floor demands it (floor.ts): the Encrypt button, a reply to a portal message, a subject that was hidden, an earlier
+ *   decision or TLS binding, or a key whose lookup failed.
  */
 
-import { getDirection, type MailFacts, type RecipientFacts } from '../facts.ts';
+import type { MailFacts, RecipientFacts } from '../facts.ts';
 import { reason } from '../reasons.ts';
 import type { CompiledRuleSet } from '../rules/compile.ts';
 import { portalCopyScan } from '../rules/scan-coverage.ts';
-import { monitorReasons } from './monitor-rules.ts';
+import type { PlanContext } from './context.ts';
+import { allFailedLookups, withKeysAssumed } from './failed-lookups.ts';
+import { decidedFloor, type Floor, findShortfall, requiredProtection } from './floor.ts';
+import { withMonitorReasons } from './monitor-rules.ts';
 import { type Copy, type RecipientPlan, UNPROTECTED } from './plan.ts';
-import { effectiveFacts } from './plan-commands.ts';
 import { withContentFindings } from './plan-content.ts';
-import { type DelegateView, planDelegates } from './plan-delegates.ts';
-import { planWithEncryptionDemand } from './plan-encryption-demand.ts';
-import { allFailedLookups, planFailedLookup, withKeysAssumed } from './plan-failed-lookup.ts';
-import { planWithFirstDecision } from './plan-first-decision.ts';
+import { planDelegates } from './plan-delegates.ts';
+import { planFailedLookup } from './plan-failed-lookup.ts';
+import {
+  asNewMessage,
+  firstRuleContext,
+  keepFirstDecision,
+  withoutQueuedCopies,
+} from './plan-first-decision.ts';
 import { planKeys } from './plan-keys.ts';
 import { planProof } from './plan-proof.ts';
 import { planScan } from './plan-scan.ts';
 import { planTlsFallback } from './plan-tls-fallback.ts';
+import { raiseToFloor } from './raise-to-floor.ts';
+import { effectiveFacts } from './variants.ts';
 
 /** The input of a decision. It contains everything a rule can test, so that it can be recorded (decision-record.ts). */
 export interface DecisionView {
@@ -45,68 +60,87 @@ export const singleRecipientView = (view: DecisionView, recipient: RecipientFact
 /** Returns the rule set that applies to a recipient. */
 export type RuleSetLookup = (recipient: string) => CompiledRuleSet;
 
-export function decide(ruleSetFor: RuleSetLookup, view: DecisionView): RecipientPlan[] {
-  const { mail, recipients, past: overriddenRules, isPortalCopy } = view;
-  const factsByAddress = new Map(
-    [...recipients, ...(view.others ?? [])].map((party) => [party.address, party]),
-  );
-  const planForRecipient = (
-    recipient: RecipientFacts,
-    factsByAddress: ReadonlyMap<string, RecipientFacts>,
-  ): RecipientPlan =>
-    planWithFirstDecision(ruleSetFor(recipient.address), recipient, overriddenRules, (ruleSet) =>
-      applyRules(ruleSet, recipient, factsByAddress),
-    );
-  const applyRules = (
-    ruleSet: CompiledRuleSet,
-    recipient: RecipientFacts,
-    factsByAddress: ReadonlyMap<string, RecipientFacts>,
-  ): RecipientPlan => {
-    const planFor = (facts: RecipientFacts): RecipientPlan =>
-      planWithEncryptionDemand(ruleSet, mail, facts, overriddenRules, factsByAddress);
-    const basePlan = withContentFindings(planFor(recipient), ruleSet, recipient, planFor);
-    const delegateView: DelegateView = {
-      ruleSet,
-      mail: effectiveFacts(mail, basePlan),
-      recipient,
-      overriddenRules,
-      factsByAddress,
-    };
-    const complete = planTlsFallback(
-      planDelegates(planKeys(basePlan, mail, recipient), delegateView),
+export interface Decision {
+  readonly plan: RecipientPlan;
+  readonly floor: Floor;
+}
+
+/** Returns one plan per recipient. */
+export const decide = (ruleSetFor: RuleSetLookup, view: DecisionView): RecipientPlan[] =>
+  decideRecipients(ruleSetFor, view).map(({ plan }) => plan);
+
+/** For the pipeline. Each floor includes the plan's own promises, so that no later stage can weaken them. */
+export const decideWithFloors = (ruleSetFor: RuleSetLookup, view: DecisionView): Decision[] =>
+  decideRecipients(ruleSetFor, view).map(({ plan, floor }) => ({
+    plan,
+    floor: [...floor, ...decidedFloor(plan)],
+  }));
+
+function decideRecipients(ruleSetFor: RuleSetLookup, view: DecisionView): Decision[] {
+  const { mail, recipients, others = [], past: overrides, isPortalCopy } = view;
+  const parties = [...recipients, ...others];
+  const factsByAddress = indexByAddress(parties);
+  const hasFailedLookups = parties.some((party) => allFailedLookups(party).length > 0);
+  const assumedFacts = hasFailedLookups ? indexByAddress(parties.map(withKeysAssumed)) : undefined;
+  return recipients.map((recipient) => {
+    const context: PlanContext = {
+      ruleSet: ruleSetFor(recipient.address),
       mail,
       recipient,
-    );
-    return withMonitors(complete, delegateView);
-  };
-  const hasFailures = [...factsByAddress.values()].some((party) => allFailedLookups(party).length > 0);
-  const othersWithKeys = hasFailures
-    ? new Map([...factsByAddress].map(([address, party]) => [address, withKeysAssumed(party)]))
-    : null;
-  const planBeforeScan = (recipient: RecipientFacts): RecipientPlan => {
-    if (isPortalCopy) return planPortalCopy(recipient.address, ruleSetFor(recipient.address));
-    const plan = planForRecipient(recipient, factsByAddress);
-    if (!othersWithKeys) return plan;
-    const withKeys = planForRecipient(withKeysAssumed(recipient), othersWithKeys);
-    const forwarded = withKeys.copies.flatMap(({ protectFor = '' }) => factsByAddress.get(protectFor) ?? []);
-    const failed = [recipient, ...forwarded].flatMap(allFailedLookups);
-    return planFailedLookup(plan, withKeys, failed, mail);
-  };
-  return recipients.map((recipient) => {
-    const plan = planScan(planBeforeScan(recipient), recipient.scan, mail, overriddenRules);
-    return planProof(plan, ruleSetFor(recipient.address), mail, recipient, overriddenRules);
+      overrides,
+      factsByAddress,
+    };
+    const withKeys =
+      assumedFacts &&
+      decideProtection({ ...context, recipient: withKeysAssumed(recipient), factsByAddress: assumedFacts })
+        .plan;
+    const { plan, floor } = isPortalCopy ? decidePortalCopy(context) : decideProtection(context, withKeys);
+    // Neither a virus scan nor a proof of delivery changes how a copy is protected.
+    return { plan: planProof(planScan(plan, context), context), floor };
   });
 }
 
-function withMonitors(plan: RecipientPlan, { ruleSet, mail, recipient }: DelegateView): RecipientPlan {
-  if (ruleSet.monitors.length === 0 || getDirection(mail.zone, recipient.isOurs) === 'relay') return plan;
-  return { ...plan, reasons: [...plan.reasons, ...monitorReasons(ruleSet, mail, recipient, plan.rule)] };
+const indexByAddress = (parties: readonly RecipientFacts[]): Map<string, RecipientFacts> =>
+  new Map(parties.map((party) => [party.address, party]));
+
+/** `withKeys` is the plan that the recipient would have had if no lookup had failed. */
+function decideProtection(context: PlanContext, withKeys?: RecipientPlan): Decision {
+  // Each rule set is first applied as if the message were new.
+  const floorIfNew = requiredProtection(asNewMessage(context));
+  const firstContext = firstRuleContext(context);
+  const firstRule = firstContext && planCopies(firstContext, floorIfNew);
+  const floor = requiredProtection(context, { firstRule, withKeys });
+
+  let plan = planCopies(context, floorIfNew);
+  plan = keepFirstDecision(plan, firstRule, context, floor);
+  if (withKeys) plan = planFailedLookup(plan, withKeys, context, floor);
+  return { plan: quarantineIfBelow(plan, floor), floor };
+}
+
+/** Plans all that one rule set gives the recipient. */
+function planCopies(context: PlanContext, floor: Floor): RecipientPlan {
+  let plan = raiseToFloor(context, floor);
+  const asMatched: PlanContext = { ...context, mail: effectiveFacts(context.mail, plan) };
+  plan = withContentFindings(plan, context, (variant) => raiseToFloor(variant, floor));
+  plan = planKeys(plan, context);
+  plan = planDelegates(plan, asMatched);
+  plan = planTlsFallback(plan, context, floor);
+  plan = withMonitorReasons(plan, asMatched);
+  return withoutQueuedCopies(plan, context);
+}
+
+/** For rules that no step above could reconcile with the floor. The pipeline's last check would do the same. */
+function quarantineIfBelow(plan: RecipientPlan, floor: Floor): RecipientPlan {
+  const shortfall = findShortfall(floor, plan);
+  if (!shortfall) return plan;
+  const end: RecipientPlan['end'] = { kind: 'hold', reason: `below-floor-${shortfall.source}` };
+  return { ...plan, copies: [], end, keysApart: undefined };
 }
 
 /** An external user's own copy of a portal reply is always a PDF, regardless of the rules (SpoolHeader.portalCopy). */
-function planPortalCopy(recipient: string, { source }: CompiledRuleSet): RecipientPlan {
+function decidePortalCopy({ ruleSet, recipient: { address } }: PlanContext): Decision {
   const copy: Copy = {
-    deliverTo: recipient,
+    deliverTo: address,
     untouched: false,
     decrypt: false,
     verify: null,
@@ -114,10 +148,14 @@ function planPortalCopy(recipient: string, { source }: CompiledRuleSet): Recipie
     protection: { ...UNPROTECTED, encrypt: 'pdf' },
     headerEdits: [],
   };
-  const reasons = [reason('step.portalCopy')];
-  const scan = portalCopyScan(source.rules);
-  const sideEffects = scan && {
-    asks: { acknowledge: false, alertTo: [], makeKeys: [], hidesSubject: false, scan },
+  const scan = portalCopyScan(ruleSet.source.rules);
+  const plan: RecipientPlan = {
+    recipient: address,
+    rule: null,
+    copies: [copy],
+    end: { kind: 'delivered' },
+    asks: scan ? { acknowledge: false, alertTo: [], makeKeys: [], hidesSubject: false, scan } : undefined,
+    reasons: [reason('step.portalCopy')],
   };
-  return { recipient, rule: null, copies: [copy], end: { kind: 'delivered' }, ...sideEffects, reasons };
+  return { plan, floor: [] };
 }

@@ -8,7 +8,8 @@
 import { flattenConditions } from '../conditions/condition.ts';
 import { parseFacts, recordingFacts, serialiseFacts } from '../recorded-facts.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
-import { type DecisionView, decide, type RuleSetLookup } from './decide.ts';
+import { type DecisionView, decideWithFloors, type RuleSetLookup } from './decide.ts';
+import type { Floor } from './floor.ts';
 import type { RecipientPlan } from './plan.ts';
 
 export interface DecisionRecord {
@@ -27,22 +28,29 @@ export interface DecisionRecord {
 
 /**
  * Decides, and records which facts were read. `fields` lists further header fields to record because another rule set
- * may test them.
+ * may test them. `floors` has one per recipient, and is not part of the record.
  */
 export function decideAndRecord(
   ruleSetFor: RuleSetLookup,
   view: DecisionView,
   fields: Iterable<string>,
-): Pick<DecisionRecord, 'view' | 'plans'> {
+): Pick<DecisionRecord, 'view' | 'plans'> & { readonly floors: readonly Floor[] } {
   const mail = recordingFacts(view.mail);
   const recipients = view.recipients.map(recordingFacts);
   const recording = { ...view, mail, recipients, others: (view.others ?? []).map(recordingFacts) };
   for (const name of fields) mail.header(name);
-  return { view: recording, plans: decide(ruleSetFor, withLowerCaseHeaders(recording)) };
+  const decisions = decideWithFloors(ruleSetFor, withLowerCaseHeaders(recording));
+  return {
+    view: recording,
+    plans: decisions.map(({ plan }) => plan),
+    floors: decisions.map(({ floor }) => floor),
+  };
 }
 
-export const serialiseDecision = (record: DecisionRecord): string =>
-  serialiseFacts({ ...record, combinesRules: true });
+export function serialiseDecision(record: DecisionRecord): string {
+  const { spoolId, atMs, position, words, ruleBooks, view, plans } = record;
+  return serialiseFacts({ spoolId, atMs, position, words, ruleBooks, view, plans, combinesRules: true });
+}
 
 /** Function-valued facts throw `NotRecordedError` for arguments that were not recorded. */
 export function parseDecision(text: string): DecisionRecord {

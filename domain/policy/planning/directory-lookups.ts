@@ -3,11 +3,12 @@
  * choice of rule or a sign-in by SMS actually depends. Pure.
  */
 
-import { getSignInMethods } from '../actions.ts';
+import { type Action, getSignInMethods } from '../actions.ts';
 import { getUserFacts } from '../conditions/directory-conditions.ts';
 import type { MailFacts, RecipientFacts } from '../facts.ts';
 import { evaluateRule, findCandidateRules } from '../rules/candidate-rules.ts';
-import type { CompiledRule, CompiledRuleSet } from '../rules/compile.ts';
+import type { CompiledRuleSet } from '../rules/compile.ts';
+import { subjectHidingAction } from '../steps/protected-reply.ts';
 
 /** Includes lookups whose need depends on authentication checks that have not run yet (mail-authentication.ts). */
 export function requiredDirectoryLookups(
@@ -29,9 +30,14 @@ export function requiredDirectoryLookups(
   for (const monitor of ruleSet.monitors)
     for (const party of evaluateRule(ruleSet, monitor, mail, recipient, true).unknownParties)
       parties.add(party);
-  const mayUseSms = ({ rule }: CompiledRule): boolean =>
-    rule.passes.some(({ actions }) => actions.some((action) => getSignInMethods(action)?.includes('sms')));
-  if (recipient.sms === 'directory-pending' && candidates.some(({ rules }) => rules.some(mayUseSms)))
+  const actions: Action[] = candidates
+    .flatMap(({ rules }) => rules)
+    .flatMap(({ rule }) => rule.passes.flatMap((pass) => pass.actions));
+  if (mail.repeatsHiddenSubject) actions.push(subjectHidingAction(ruleSet));
+  if (
+    recipient.sms === 'directory-pending' &&
+    actions.some((action) => getSignInMethods(action)?.includes('sms'))
+  )
     parties.add('recipient');
   return [...parties].flatMap((party) => {
     const { unknown } = getUserFacts(party, mail, recipient);

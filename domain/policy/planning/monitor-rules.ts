@@ -3,11 +3,13 @@
  * statistics count those reasons. Pure.
  */
 
-import type { MailFacts, RecipientFacts } from '../facts.ts';
+import { getDirection } from '../facts.ts';
 import { type Reason, reason } from '../reasons.ts';
 import { evaluateRule } from '../rules/candidate-rules.ts';
 import type { CompiledRule, CompiledRuleSet } from '../rules/compile.ts';
 import type { Rule } from '../rules/rule.ts';
+import type { PlanContext } from './context.ts';
+import { type RecipientPlan, withReasons } from './plan.ts';
 import { ruleFindingReasons, rulePosition } from './plan-content.ts';
 
 /** The effect that a rule would have had. `unreadable`: quarantine, because the content could not be read. */
@@ -19,14 +21,13 @@ interface MonitorMatch {
   readonly effect: MonitorEffect;
 }
 
-/** `decidedBy` is the name of the rule that applied. Monitor rules after it are not reached. */
-export function monitorReasons(
-  ruleSet: CompiledRuleSet,
-  mail: MailFacts,
-  recipient: RecipientFacts,
-  decidedBy: string | null,
-): Reason[] {
-  return reachedMonitors(ruleSet, decidedBy).flatMap((monitor) => {
+/** Monitor rules after the one that applied are not reached. */
+export function withMonitorReasons(
+  plan: RecipientPlan,
+  { ruleSet, mail, recipient }: PlanContext,
+): RecipientPlan {
+  if (ruleSet.monitors.length === 0 || getDirection(mail.zone, recipient.isOurs) === 'relay') return plan;
+  const steps = reachedMonitors(ruleSet, plan.rule).flatMap((monitor) => {
     const { match, undecidedSearches } = evaluateRule(ruleSet, monitor, mail, recipient);
     if (match === 'never') return [];
     const rule = monitor.rule.name;
@@ -36,6 +37,7 @@ export function monitorReasons(
     const effect = match === 'always' ? monitorEffect(monitor.rule) : 'unreadable';
     return [reason(`monitor.would.${effect}`, { rule }), ...ruleFindingReasons(monitor, recipient)];
   });
+  return withReasons(plan, ...steps);
 }
 
 export function reachedMonitors(ruleSet: CompiledRuleSet, decidedBy: string | null): CompiledRule[] {

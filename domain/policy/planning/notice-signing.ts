@@ -34,7 +34,7 @@ export function findNoticeSigning(
   const [first] = signatures;
   if (!first || signatures.includes(undefined)) return undefined;
   const onlyIfTrusted = signatures.some((signature) => signature?.onlyIfTrusted);
-  return { method: first.method ?? 'smime', signAs: first.as, ...(onlyIfTrusted && { onlyIfTrusted }) };
+  return { method: first.method ?? 'smime', signAs: first.as, onlyIfTrusted: onlyIfTrusted || undefined };
 }
 
 /** The recipient of such a copy may get a notification or an invitation. */

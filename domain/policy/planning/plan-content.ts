@@ -10,6 +10,7 @@ import {
 import type { RecipientFacts } from '../facts.ts';
 import { type Reason, reason } from '../reasons.ts';
 import type { CompiledRule, CompiledRuleSet } from '../rules/compile.ts';
+import type { PlanContext } from './context.ts';
 import type { RecipientPlan } from './plan.ts';
 
 /** The position in the rule set of the rule that applied. If none did, every rule comes before it. */
@@ -35,13 +36,13 @@ export const ruleFindingReasons = (rule: CompiledRule, recipient: RecipientFacts
     return reason('content.found', { rule: finding.rule, found });
   });
 
-/** `planFor` plans for the same message with other facts. */
+/** `planVariant` plans a variant of the context in the same way as `plan`. */
 export function withContentFindings(
   plan: RecipientPlan,
-  ruleSet: CompiledRuleSet,
-  recipient: RecipientFacts,
-  planFor: (recipient: RecipientFacts) => RecipientPlan,
+  context: PlanContext,
+  planVariant: (variant: PlanContext) => RecipientPlan,
 ): RecipientPlan {
+  const { ruleSet, recipient } = context;
   if (!recipient.content) return plan;
   const decidingPosition = rulePosition(ruleSet, plan.rule);
   const reached = ruleSet.rules.filter(({ position }) => position <= decidingPosition);
@@ -49,7 +50,8 @@ export function withContentFindings(
   if (findings.length === 0) return plan;
   const searches = ruleSet.rules.flatMap((rule) => rule.searches);
   const content = Object.fromEntries(searches.map(({ key }) => [key, NOTHING_FOUND]));
-  const isDecisive = visibleOutcome(plan) !== visibleOutcome(planFor({ ...recipient, content }));
+  const withoutFindings = planVariant({ ...context, recipient: { ...recipient, content } });
+  const isDecisive = visibleOutcome(plan) !== visibleOutcome(withoutFindings);
   const notifiesSender = isDecisive && ruleSet.source.contentNotices !== false;
   return {
     ...plan,

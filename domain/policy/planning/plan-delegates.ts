@@ -5,24 +5,14 @@
  * possible, the absent user receives the message, so nothing is lost.
  */
 
-import type { DelegateFacts, MailFacts, RecipientFacts } from '../facts.ts';
+import type { DelegateFacts, RecipientFacts } from '../facts.ts';
 import { type Reason, reason } from '../reasons.ts';
-import type { CompiledRuleSet } from '../rules/compile.ts';
+import type { PlanContext } from './context.ts';
 import type { Copy, RecipientPlan } from './plan.ts';
-import { planUnderUncertainty } from './plan-uncertain.ts';
+import { planByRules } from './plan-uncertain.ts';
 
-export interface DelegateView {
-  readonly ruleSet: CompiledRuleSet;
-  readonly mail: MailFacts;
-  readonly recipient: RecipientFacts;
-  /** The `hold` rules that an operator has overridden for this message. */
-  readonly overriddenRules: readonly string[];
-  /** As for `planRecipient`. */
-  readonly factsByAddress?: ReadonlyMap<string, RecipientFacts>;
-}
-
-export function planDelegates(plan: RecipientPlan, view: DelegateView): RecipientPlan {
-  const { recipient } = view;
+export function planDelegates(plan: RecipientPlan, context: PlanContext): RecipientPlan {
+  const { recipient } = context;
   const { readers = [], alone = false } = recipient.absent ?? {};
   const isForRecipient = (copy: Copy): boolean => copy.deliverTo === recipient.address;
   if (readers.length === 0 || plan.end.kind !== 'delivered' || !plan.copies.some(isForRecipient)) return plan;
@@ -30,7 +20,7 @@ export function planDelegates(plan: RecipientPlan, view: DelegateView): Recipien
   const copies: Copy[] = [];
   for (const delegate of readers) {
     const { address } = delegate;
-    const result = planDelegateCopies(delegate, view);
+    const result = planDelegateCopies(delegate, context);
     if (Array.isArray(result)) {
       reasons.push(reason('step.delegateCopy', { address }));
       copies.push(...result);
@@ -42,20 +32,12 @@ export function planDelegates(plan: RecipientPlan, view: DelegateView): Recipien
 }
 
 /** Returns the delegate's copies, or the reason why there are none. */
-function planDelegateCopies(
-  delegate: DelegateFacts,
-  { ruleSet, mail, recipient, overriddenRules, factsByAddress }: DelegateView,
-): Copy[] | Reason {
+function planDelegateCopies(delegate: DelegateFacts, context: PlanContext): Copy[] | Reason {
+  const { mail, recipient } = context;
   if (!delegate.withPrivate && (recipient.isPrivate || isPersonal(mail.sensitivity)))
     return reason('cause.private');
   if (delegate.isAddressed) return reason('cause.delegateIsRecipient');
-  const delegatePlan = planUnderUncertainty(
-    ruleSet,
-    mail,
-    asDelegate(recipient, delegate),
-    overriddenRules,
-    factsByAddress,
-  );
+  const delegatePlan = planByRules({ ...context, recipient: asDelegate(recipient, delegate) });
   if (delegatePlan.end.kind !== 'delivered') return reason('cause.noDelegateKey');
   const copies = delegatePlan.copies.filter(({ deliverTo }) => deliverTo === recipient.address);
   const { asItCame, opened } = recipient.closed ?? { asItCame: false, opened: false };
@@ -66,10 +48,10 @@ function planDelegateCopies(
 
 /** The absent user's facts, with the delegate's keys. */
 export function asDelegate(
-  { absent: _, client: __, ...facts }: RecipientFacts,
+  facts: RecipientFacts,
   { possible, impossibleBecause, client }: DelegateFacts,
 ): RecipientFacts {
-  return { ...facts, possible, impossibleBecause, ...(client && { client }) };
+  return { ...facts, possible, impossibleBecause, client, absent: undefined };
 }
 
 /** Whether the sensitivity marks a message as personal rather than business mail. */

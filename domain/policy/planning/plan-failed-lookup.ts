@@ -6,69 +6,34 @@
  * key, with one exception: it is bounced instead of being sent unencrypted.
  */
 
-import type { FailedLookup, MailFacts, RecipientFacts } from '../facts.ts';
 import { joinReasons, reason, uniqueReasons } from '../reasons.ts';
-import { isAtLeastAsProtective } from './compare-plans.ts';
-import { bounceOrQuarantine, type Copy, type RecipientPlan } from './plan.ts';
-import { planEffectKey } from './plan-uncertain.ts';
+import type { PlanContext } from './context.ts';
+import { dependsOnKey, listFailedLookups } from './failed-lookups.ts';
+import { type Floor, findShortfall, requirementsOf } from './floor.ts';
+import { bounceOrQuarantine, planEffectKey, type RecipientPlan, withReasons } from './plan.ts';
+import { canReplace, isEncrypted } from './protection-order.ts';
 
-/** The failed lookups of a recipient and of the recipient's delegates. */
-export const allFailedLookups = ({ failedLookups = [], absent }: RecipientFacts): readonly FailedLookup[] =>
-  absent
-    ? [...failedLookups, ...absent.readers.flatMap((delegate) => delegate.failedLookups ?? [])]
-    : failedLookups;
-
-/** The facts as they would be had every failed lookup produced a usable key or TLS policy. */
-export function withKeysAssumed<
-  Facts extends Pick<RecipientFacts, 'possible' | 'failedLookups' | 'absent' | 'tls'>,
->(facts: Facts): Facts {
-  const { failedLookups = [], absent } = facts;
-  const possible = { ...facts.possible };
-  for (const method of failedLookups.flatMap(({ methods }) => methods)) possible[method] = true;
-  return {
-    ...facts,
-    possible,
-    ...(failedLookups.some(({ failure }) => failure === 'tls-lookup-failed') && {
-      tls: { ...facts.tls, level: 'mta-sts', cause: '' },
-    }),
-    ...(absent && { absent: { ...absent, readers: absent.readers.map(withKeysAssumed) } }),
-  };
-}
-
-/** `withKeys` is the plan for the facts from `withKeysAssumed`. `failed` covers the recipient and the rule's forwarding targets. */
+/** `withKeys` is the plan for the facts from `withKeysAssumed`. */
 export function planFailedLookup(
   plan: RecipientPlan,
   withKeys: RecipientPlan,
-  failed: readonly FailedLookup[],
-  mail: MailFacts,
+  context: PlanContext,
+  floor: Floor,
 ): RecipientPlan {
+  const failed = listFailedLookups(context, withKeys);
   const [first] = failed;
   if (!first || planEffectKey(plan) === planEffectKey(withKeys)) return plan;
-  if (plan.end.kind === 'delivered' && isAtLeastAsProtective(plan, withKeys)) return plan;
+  const required = requirementsOf(floor, 'failed-lookup');
+  if (canReplace(plan, withKeys) && !findShortfall(required, plan)) return plan;
   const causes = uniqueReasons(failed.map(({ failure, why }) => reason(`step.${failure}`, { cause: why })));
-  const waiting = { ...plan, awaitsLookup: joinReasons(causes), reasons: [...plan.reasons, ...causes] };
-  const end = bounceOrQuarantine(mail, first.failure, '');
-  const isExposed = (copy: Copy): boolean =>
-    isUnencrypted(copy) &&
-    !withKeys.copies.some((other) => other.deliverTo === copy.deliverTo && isUnencrypted(other));
-  if (!plan.copies.some(isExposed)) {
+  const waiting = withReasons({ ...plan, awaitsLookup: joinReasons(causes) }, ...causes);
+  const end = bounceOrQuarantine(context.mail, first.failure, '');
+  const isExposed = plan.copies.some((copy) => !isEncrypted(copy.protection) && dependsOnKey(copy, withKeys));
+  if (!isExposed) {
     const isBouncedByFailure = plan.end.kind === 'back-to-sender' && withKeys.end.kind !== 'back-to-sender';
     return isBouncedByFailure ? { ...waiting, end } : waiting;
   }
-  if (first.allowsUnencrypted && !failed.some(({ isKeyKnown }) => isKeyKnown))
-    return {
-      ...waiting,
-      reasons: [...waiting.reasons, reason('step.sentAfterFailedLookup')],
-    };
-  return {
-    ...waiting,
-    copies: [],
-    end,
-    reasons: [
-      ...waiting.reasons,
-      reason(first.failure === 'tls-lookup-failed' ? 'step.tls.mayExist' : 'step.keyMayExist'),
-    ],
-  };
+  if (required.length === 0) return withReasons(waiting, reason('step.sentAfterFailedLookup'));
+  const step = reason(first.failure === 'tls-lookup-failed' ? 'step.tls.mayExist' : 'step.keyMayExist');
+  return withReasons({ ...waiting, copies: [], end }, step);
 }
-
-const isUnencrypted = ({ protection }: Copy): boolean => protection.encrypt === null;

@@ -3,17 +3,16 @@
  * decision. Otherwise the first rule applies with the current keys, and failing that, the message is quarantined. Pure.
  */
 
-import type { Action, Pass } from '../actions.ts';
+import type { Action } from '../actions.ts';
 import { isSignMethod, type RecipientFacts } from '../facts.ts';
-import type { EncryptedCopy, FirstDecision } from '../first-decision.ts';
+import type { FirstDecision } from '../first-decision.ts';
 import { OVERRIDES } from '../overrides.ts';
 import { methodName, type Reason, reason } from '../reasons.ts';
 import { type CompiledRuleSet, compileRuleSet } from '../rules/compile.ts';
-import { DEFAULT_SIGN_IN } from '../sign-in-methods.ts';
-import type { Copy, RecipientPlan } from './plan.ts';
-import { PROTECTION_LEVEL, planLevel, protectionLevel } from './protection-order.ts';
-
-type EncryptAction = Extract<Action, { do: 'encrypt' }>;
+import type { PlanContext } from './context.ts';
+import { encryptActions, requiredCopies } from './first-decision-copies.ts';
+import { type Floor, findShortfall, requirementsOf } from './floor.ts';
+import { lacksKey, type RecipientPlan } from './plan.ts';
 
 const QUARANTINE_REASONS = {
   weaker: 'protection-unavailable',
@@ -21,87 +20,58 @@ const QUARANTINE_REASONS = {
   unknown: 'first-decision-unknown',
 } as const;
 
-/** `planWith` applies a rule set to the current facts. */
-export function planWithFirstDecision(
-  ruleSet: CompiledRuleSet,
-  recipient: RecipientFacts,
-  overriddenRules: readonly string[],
-  planWith: (ruleSet: CompiledRuleSet) => RecipientPlan,
-): RecipientPlan {
-  const firstDecision = recipient.firstDecision;
-  if (!firstDecision) return planWith(ruleSet);
-  const current = withoutQueuedCopies(planWith(ruleSet), firstDecision);
-  if (overriddenRules.includes(OVERRIDES.firstDecision)) return current;
-  const wasWaiting = firstDecision.encrypted.length === 0 || hasInvitationExpired(firstDecision, recipient);
-  const hasLostKey = !wasWaiting && lacksKey(current);
-  if (isStopped(current) && !hasLostKey && meetsRequirements(current, firstDecision.encrypted, firstDecision))
-    return current;
-  if (firstDecision.obstacle) return quarantine(current, firstDecision, recipient);
+export const asNewMessage = (context: PlanContext): PlanContext =>
+  context.recipient.firstDecision
+    ? { ...context, recipient: { ...context.recipient, firstDecision: undefined } }
+    : context;
 
-  const firstRulePlan = withoutQueuedCopies(
-    planWith(compileFirstRule(ruleSet, firstDecision)),
-    firstDecision,
-  );
-  const required =
-    firstDecision.encrypted.length > 0
-      ? firstDecision.encrypted
-      : requiredByRule(firstRulePlan, firstDecision);
-  if (
-    !hasLostKey &&
-    meetsRequirements(current, required, firstDecision) &&
-    !losesStripping(current, firstRulePlan)
-  )
-    return current;
-  const isFirstPlanUsable = isDelivered(firstRulePlan) || (wasWaiting && lacksKey(firstRulePlan));
-  if (!isFirstPlanUsable || !meetsRequirements(firstRulePlan, required, firstDecision))
+/** The variant in which only the first decision's rule exists. Undefined unless that rule may still apply. */
+export function firstRuleContext(context: PlanContext): PlanContext | undefined {
+  const { firstDecision } = context.recipient;
+  if (!firstDecision || firstDecision.obstacle || context.overrides.includes(OVERRIDES.firstDecision))
+    return undefined;
+  return { ...context, ruleSet: compileFirstRule(context.ruleSet, firstDecision) };
+}
+
+/** `firstRule` is the plan for `firstRuleContext`. */
+export function keepFirstDecision(
+  current: RecipientPlan,
+  firstRule: RecipientPlan | undefined,
+  { recipient, overrides }: PlanContext,
+  floor: Floor,
+): RecipientPlan {
+  const { firstDecision } = recipient;
+  if (!firstDecision || overrides.includes(OVERRIDES.firstDecision)) return current;
+  const wasWaiting = firstDecision.encrypted.length === 0 || hasInvitationExpired(firstDecision, recipient);
+  const isAcceptable = (plan: RecipientPlan): boolean =>
+    !findShortfall(requirementsOf(floor, 'first-decision'), plan) &&
+    !losesMessage(plan, firstDecision, firstRule) &&
+    // The sender may have been told that the message was sent, so the loss of a key is a matter for an operator.
+    (wasWaiting || !lacksKey(plan));
+  if (isAcceptable(current)) return current;
+  if (!firstRule || !(isDelivered(firstRule) || lacksKey(firstRule)) || !isAcceptable(firstRule))
     return quarantine(current, firstDecision, recipient);
-  const asks = current.asks?.scan && { ...current.asks, ...firstRulePlan.asks, scan: current.asks.scan };
+  const scan = current.asks?.scan;
   return {
-    ...firstRulePlan,
-    ...(asks && { asks }),
-    reasons: [reason('step.firstDecision.rule'), ...firstRulePlan.reasons],
+    ...firstRule,
+    asks: current.asks && scan ? { ...current.asks, ...firstRule.asks, scan } : firstRule.asks,
+    reasons: [reason('step.firstDecision.rule'), ...firstRule.reasons],
   };
 }
 
-/** If an address gets several copies, only the weakest counts. */
-export function encryptedCopies(plan: RecipientPlan): EncryptedCopy[] {
-  const isDiverted = isDelivered(plan) && planLevel(plan) === PROTECTION_LEVEL.notDelivered;
-  const encrypted: EncryptedCopy[] = [];
-  for (const { deliverTo, protection, linksFiles, filesSignIn = DEFAULT_SIGN_IN } of plan.copies) {
-    if (protectionLevel(protection) > planLevel(plan, deliverTo)) continue;
-    const { encrypt, headers, signIn = DEFAULT_SIGN_IN } = protection;
-    const target = { ...(deliverTo !== plan.recipient && { deliverTo }), ...(isDiverted && { isDiverted }) };
-    const hasSignIn = encrypt === 'pdf' || encrypt === 'webmail';
-    if (encrypt !== null) encrypted.push({ ...target, encrypt, headers, ...(hasSignIn && { signIn }) });
-    if (linksFiles)
-      encrypted.push({
-        ...target,
-        isForFiles: true,
-        encrypt: 'webmail',
-        headers: 'copied',
-        signIn: filesSignIn,
-      });
-  }
-  return encrypted;
-}
-
-export const encryptActions = (passes: readonly Pass[]): EncryptAction[] =>
-  passes.flatMap(({ actions }) => actions.filter((action) => action.do === 'encrypt'));
-
-const isStripped = ({ copies }: RecipientPlan): boolean =>
-  copies.some(({ protection }) => protection.stripping);
-
-const losesStripping = (current: RecipientPlan, firstRulePlan: RecipientPlan): boolean =>
-  isStripped(firstRulePlan) && !isStripped(current) && planLevel(current) === PROTECTION_LEVEL.unencrypted;
-
 const isDelivered = ({ end }: RecipientPlan): boolean => end.kind === 'delivered';
 
-/** Copies for other addresses, such as an archive, may still be sent. */
-export const isStopped = (plan: RecipientPlan): boolean =>
-  !isDelivered(plan) && planLevel(plan) === PROTECTION_LEVEL.notDelivered;
-
-const lacksKey = ({ end }: RecipientPlan): boolean =>
-  end.kind === 'back-to-sender' && end.failure === 'recipient-key-missing';
+/** Whether the plan counts as delivered only because it redirects the message to addresses that already have it. */
+function losesMessage(plan: RecipientPlan, firstDecision: FirstDecision, firstRule?: RecipientPlan): boolean {
+  if (!isDelivered(plan) || plan.copies.length > 0) return false;
+  const { served = [], obstacle } = firstDecision;
+  return (
+    obstacle !== undefined ||
+    requiredCopies(firstDecision, firstRule).some(
+      ({ deliverTo = plan.recipient, isMain }) => isMain && !served.includes(deliverTo),
+    )
+  );
+}
 
 /** A reconstructed decision lists a copy as encrypted even if it had to wait for its recipient to register. */
 function hasInvitationExpired({ encrypted }: FirstDecision, { impossibleBecause }: RecipientFacts): boolean {
@@ -112,10 +82,12 @@ function hasInvitationExpired({ encrypted }: FirstDecision, { impossibleBecause 
   });
 }
 
-function withoutQueuedCopies(plan: RecipientPlan, { served }: FirstDecision): RecipientPlan {
+/** Leaves out what an earlier run has already queued. */
+export function withoutQueuedCopies(plan: RecipientPlan, { recipient }: PlanContext): RecipientPlan {
+  const served = recipient.firstDecision?.served;
   if (!served) return plan;
-  const { keysApart: _, ...rest } = plan;
-  return { ...rest, copies: plan.copies.filter(({ deliverTo }) => !served.includes(deliverTo)) };
+  const copies = plan.copies.filter(({ deliverTo }) => !served.includes(deliverTo));
+  return { ...plan, copies, keysApart: undefined };
 }
 
 /** Verified TLS is no substitute for encrypted content, even if the rule lists it. */
@@ -128,52 +100,13 @@ function compileFirstRule(
   const restrict = (action: Action): Action => {
     if (action.do !== 'encrypt') return action;
     const methods = action.methods.filter((method) => method !== 'tls' || !excludesTls);
-    return { ...action, methods, ...(hidesSubject && { headers: 'hidden' }) };
+    return { ...action, methods, headers: hidesSubject ? 'hidden' : action.headers };
   };
   const restricted = passes.map((pass) => ({ ...pass, actions: pass.actions.map(restrict) }));
   return compileRuleSet({
     ...source,
     rules: [{ name: rule ?? '', when: { always: true }, passes: restricted }],
   });
-}
-
-/** For a message that was waiting: the protection that its rule gives now, or else the minimum that it accepts. */
-function requiredByRule(firstRulePlan: RecipientPlan, { passes }: FirstDecision): EncryptedCopy[] {
-  if (!isStopped(firstRulePlan)) return encryptedCopies(firstRulePlan);
-  const ownPasses = passes.filter(({ deliverTo }) => deliverTo === undefined);
-  return encryptActions(ownPasses.length > 0 ? ownPasses : passes).map(({ methods, headers = 'copied' }) => ({
-    encrypt: methods.includes('tls') ? 'tls' : 'smime',
-    headers,
-  }));
-}
-
-/** The requirement for the main copy also applies to any copy that takes its place, and there must be one. */
-function meetsRequirements(
-  plan: RecipientPlan,
-  required: readonly EncryptedCopy[],
-  { served = [] }: FirstDecision,
-): boolean {
-  const { recipient, copies } = plan;
-  return required.every((requirement) => {
-    const address = requirement.deliverTo ?? recipient;
-    const isMain = requirement.deliverTo === undefined || requirement.isDiverted;
-    const matching = copies.filter(
-      ({ deliverTo }) => deliverTo === address || (isMain && deliverTo === recipient),
-    );
-    const isReplaced = isMain && matching.length === 0 && isDelivered(plan) && !served.includes(address);
-    if (isReplaced && copies.length === 0) return false;
-    return (isReplaced ? copies : matching).every((copy) => copyMeetsRequirement(copy, requirement));
-  });
-}
-
-function copyMeetsRequirement(
-  { protection, linksFiles, filesSignIn }: Copy,
-  requirement: EncryptedCopy,
-): boolean {
-  const addsSignIn = (methods: EncryptedCopy['signIn'] = []): boolean =>
-    methods.some((method) => method !== 'password' && requirement.signIn?.includes(method) === false);
-  if (requirement.isForFiles && linksFiles) return !addsSignIn(filesSignIn);
-  return protectionLevel(protection) >= protectionLevel(requirement) && !addsSignIn(protection.signIn);
 }
 
 /** A new key releases the message. */

@@ -7,11 +7,12 @@
  */
 
 import { requestedKeyKinds } from '../commands/key-commands.ts';
-import type { MailFacts, RecipientFacts, SignMethod } from '../facts.ts';
+import type { SignMethod } from '../facts.ts';
 import { methodName, reason } from '../reasons.ts';
+import type { PlanContext } from './context.ts';
 import type { Copy, RecipientPlan } from './plan.ts';
 
-export function planKeys(plan: RecipientPlan, mail: MailFacts, recipient: RecipientFacts): RecipientPlan {
+export function planKeys(plan: RecipientPlan, { mail, recipient }: PlanContext): RecipientPlan {
   const byCommand = recipient.isOurs ? [] : requestedKeyKinds(mail.commands);
   const byRule = plan.copies.flatMap(({ keys = [] }) => keys);
   const kinds = [...new Set([...byCommand, ...byRule])];

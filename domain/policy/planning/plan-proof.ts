@@ -3,23 +3,20 @@
  */
 
 import { PROOF_COMMAND } from '../commands/key-commands.ts';
-import type { MailFacts, RecipientFacts } from '../facts.ts';
+import type { MailFacts } from '../facts.ts';
 import { type Reason, reason } from '../reasons.ts';
-import type { CompiledRuleSet } from '../rules/compile.ts';
 import { findActions, strictestProof } from '../rules/rule-actions.ts';
+import type { PlanContext } from './context.ts';
 import type { Copy, RecipientPlan } from './plan.ts';
 
 export function planProof(
   plan: RecipientPlan,
-  { proofActions }: CompiledRuleSet,
-  mail: MailFacts,
-  recipient: RecipientFacts,
-  overriddenRules: readonly string[],
+  { ruleSet, mail, recipient, overrides }: PlanContext,
 ): RecipientPlan {
   const isCommanded = mail.commands.has(PROOF_COMMAND);
   // A rule that quarantined the message, or decided it first, still counts.
   const byRule = strictestProof([
-    ...[plan.rule ?? '', ...overriddenRules].flatMap((name) => proofActions.get(name) ?? []),
+    ...[plan.rule ?? '', ...overrides].flatMap((name) => ruleSet.proofActions.get(name) ?? []),
     ...findActions([...(plan.passes ?? []), ...(recipient.firstDecision?.passes ?? [])], 'proof'),
   ]);
   if (!isCommanded && !byRule) return plan;

@@ -11,6 +11,7 @@ import { OVERRIDES } from '../overrides.ts';
 import { type Reason, reason } from '../reasons.ts';
 import type { ScanPolicy } from '../scan.ts';
 import type { ScanResult } from '../scan-result.ts';
+import type { PlanContext } from './context.ts';
 import { bounceOrQuarantine, type RecipientPlan } from './plan.ts';
 
 interface Finding {
@@ -25,13 +26,8 @@ interface Finding {
 export const needsScan = ({ asks, copies }: RecipientPlan): boolean =>
   asks?.scan !== undefined && copies.length > 0;
 
-/** `overridden` lists the findings that operators have overridden by releasing the message. */
-export function planScan(
-  plan: RecipientPlan,
-  result: ScanResult | undefined,
-  mail: MailFacts,
-  overridden: readonly string[],
-): RecipientPlan {
+export function planScan(plan: RecipientPlan, { mail, recipient, overrides }: PlanContext): RecipientPlan {
+  const result = recipient.scan;
   const policy = plan.asks?.scan;
   if (!policy || !needsScan(plan)) return plan;
   if (!result) return { ...plan, reasons: [...plan.reasons, reason('scan.planned')] };
@@ -42,7 +38,7 @@ export function planScan(
     ...(findings.length > 0 ? findings.map(({ reason }) => reason) : [clean]),
   ];
   const finding = findings.find(
-    ({ action, override }) => action !== 'deliver' && !overridden.includes(override),
+    ({ action, override }) => action !== 'deliver' && !overrides.includes(override),
   );
   if (!finding) return { ...plan, reasons };
   const { keysApart: _, awaitsLookup: __, content: ___, ...rest } = plan;

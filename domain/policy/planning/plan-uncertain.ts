@@ -9,95 +9,95 @@
 
 import { hasUnknownFiles } from '../conditions/attachment-condition.ts';
 import { getUserFacts } from '../conditions/directory-conditions.ts';
-import { type MailFacts, type RecipientFacts, USER_UNKNOWN } from '../facts.ts';
+import { type PendingDirectoryLookup, USER_UNKNOWN } from '../facts.ts';
 import { OVERRIDES } from '../overrides.ts';
 import { formatReason, type Reason, reason } from '../reasons.ts';
-import { serialiseFacts } from '../recorded-facts.ts';
-import { findCandidateRules, firstMatchDecides } from '../rules/candidate-rules.ts';
-import type { CompiledRule, CompiledRuleSet } from '../rules/compile.ts';
-import { isAtLeastAsProtective } from './compare-plans.ts';
-import { planRecipient, type RecipientPlan, UNPROTECTED } from './plan.ts';
+import { type CandidateRules, findCandidateRules, firstMatchDecides } from '../rules/candidate-rules.ts';
+import type { CompiledRule } from '../rules/compile.ts';
+import type { PlanContext } from './context.ts';
+import { planEffectKey, type RecipientPlan, withReasons } from './plan.ts';
+import { explainChoice, explainDirection, planFirstMatch } from './plan-rule.ts';
+import { findSafest, isEncrypted, withoutClearSignatures } from './protection-order.ts';
 
-/** Takes the same parameters as `planRecipient`. */
-export function planUnderUncertainty(
-  ruleSet: CompiledRuleSet,
-  mail: MailFacts,
-  recipient: RecipientFacts,
-  overriddenRules: readonly string[] = [],
-  factsByAddress: ReadonlyMap<string, RecipientFacts> = new Map(),
-): RecipientPlan {
-  if (firstMatchDecides(ruleSet, mail, recipient, overriddenRules))
-    return planRecipient(ruleSet, mail, recipient, overriddenRules, factsByAddress);
-  const planWithRules = (rules: readonly CompiledRule[]): RecipientPlan =>
-    planRecipient({ ...ruleSet, rules }, mail, recipient, overriddenRules, factsByAddress);
-  const { rules, hasDefiniteMatch, unknownParties, undecidedSearches } = findCandidateRules(
-    ruleSet,
-    mail,
-    recipient,
-    overriddenRules,
-  );
+const CONTENT_UNKNOWN = 'the attachments cannot be inspected';
+
+/** The rules that might apply and their plans, which disagree. */
+interface Disagreement {
+  readonly candidates: CandidateRules;
+  /** One for each candidate, and a last one for no rule if none is certain to match. */
+  readonly plans: readonly RecipientPlan[];
+}
+
+/** The plan that the rule set gives for one variant of the facts. */
+export function planByRules(context: PlanContext): RecipientPlan {
+  const { ruleSet, mail, recipient, overrides } = context;
+  if (firstMatchDecides(ruleSet, mail, recipient, overrides)) return planFirstMatch(context);
+  const candidates = findCandidateRules(ruleSet, mail, recipient, overrides);
+  const { rules, hasDefiniteMatch, unknownParties, undecidedSearches } = candidates;
   const [pendingLookup] = [...unknownParties].flatMap(
     (party) => getUserFacts(party, mail, recipient).unknown ?? [],
   );
   const isCertain = !pendingLookup && undecidedSearches.length === 0 && !hasUnknownFiles(mail, recipient);
-  if (isCertain && !rules.some(({ combinedRules }) => combinedRules)) return planWithRules(ruleSet.rules);
-  const plans = rules.map((rule) => withCombination(planWithRules([{ ...rule, matches: () => true }]), rule));
-  if (!hasDefiniteMatch) plans.push(planWithRules([]));
+  if (isCertain && !rules.some(({ combinedRules }) => combinedRules)) return planFirstMatch(context);
+
+  const planWith = (only: readonly CompiledRule[]): RecipientPlan =>
+    planFirstMatch({ ...context, ruleSet: { ...ruleSet, rules: only } });
+  const plans = rules.map((rule) => planWith([{ ...rule, matches: () => true }]));
+  if (!hasDefiniteMatch) plans.push(planWith([]));
   const [first, ...rest] = plans;
   if (first && rest.every((other) => planEffectKey(other) === planEffectKey(first))) return first;
-  const candidates = [
-    ...new Set(rules.map(({ rule }) => `'${rule.name}'`)),
-    ...(hasDefiniteMatch ? [] : [reason('step.orNoRule')]),
-  ];
-  const isSearched = undecidedSearches.every(({ key }) => recipient.content?.[key]);
-  const needsOperator =
-    undecidedSearches.length > 0 && !(isSearched && overriddenRules.includes(OVERRIDES.unreadable));
-  if (!pendingLookup) {
-    if (needsOperator) {
-      const undecidedIndex = rules.findIndex(({ searches }) =>
-        searches.some(({ key }) => key === undecidedSearches[0]?.key),
-      );
-      return quarantineForContent(plans[Math.max(undecidedIndex, 0)]!, candidates, isSearched);
-    }
-    return undecidedSearches.length > 0
-      ? planAfterRelease(plans, candidates)
-      : strictestForUnknownFiles(plans, candidates);
-  }
+
+  const disagreement = { candidates, plans };
+  if (pendingLookup) return planWithoutDirectory(disagreement, pendingLookup, context);
+  if (awaitsOperator(candidates, context)) return quarantineForContent(disagreement, context);
+  return undecidedSearches.length > 0
+    ? planAfterRelease(disagreement)
+    : planForUnknownFiles(disagreement, context);
+}
+
+const nameCandidates = ({ rules, hasDefiniteMatch }: CandidateRules): Reason[] => [
+  ...new Set(rules.map(({ rule }) => `'${rule.name}'`)),
+  ...(hasDefiniteMatch ? [] : [reason('step.orNoRule')]),
+];
+
+/** The pipeline makes every search that a decision needs, so only earlier evaluations find one missing. */
+const isSearched = ({ undecidedSearches }: CandidateRules, { recipient }: PlanContext): boolean =>
+  undecidedSearches.every(({ key }) => recipient.content?.[key]);
+
+const awaitsOperator = (candidates: CandidateRules, context: PlanContext): boolean =>
+  candidates.undecidedSearches.length > 0 &&
+  !(isSearched(candidates, context) && context.overrides.includes(OVERRIDES.unreadable));
+
+function planWithoutDirectory(
+  { candidates, plans }: Disagreement,
+  { directory, waitMs, otherwise }: PendingDirectoryLookup,
+  context: PlanContext,
+): RecipientPlan {
+  const { unknownParties } = candidates;
   const singleParty = unknownParties.has('sender') ? 'sender' : 'recipient';
-  const party = unknownParties.size > 1 ? 'both' : singleParty;
-  const cause = reason(`cause.directory.${party}`, { directory: pendingLookup.directory });
-  const params = { cause, rules: candidates };
-  const causeText = formatReason(cause);
-  const inDoubt = { waitMs: pendingLookup.waitMs, why: causeText };
-  const strictest = plans.find((plan) =>
-    plans.every((other) => plan === other || isAtLeastAsProtective(plan, other)),
-  );
-  if (strictest && !needsOperator && pendingLookup.otherwise === 'strictest')
-    return { ...strictest, inDoubt, reasons: [...strictest.reasons, reason('step.strictest', params)] };
+  const cause = reason(`cause.directory.${unknownParties.size > 1 ? 'both' : singleParty}`, { directory });
+  const params = { cause, rules: nameCandidates(candidates) };
+  const inDoubt = { waitMs, why: formatReason(cause) };
+  const safest = otherwise === 'strictest' && !awaitsOperator(candidates, context) && findSafest(plans);
+  if (safest) return withReasons({ ...safest, inDoubt }, reason('step.strictest', params));
   return {
-    recipient: recipient.address,
+    recipient: context.recipient.address,
     rule: null,
     copies: [],
-    end: { kind: 'hold', reason: `${USER_UNKNOWN}: ${causeText}` },
+    end: { kind: 'hold', reason: `${USER_UNKNOWN}: ${inDoubt.why}` },
     inDoubt,
-    reasons: [...(first?.reasons.slice(0, 1) ?? []), reason('step.undecided', params)],
+    reasons: [explainDirection(context), reason('step.undecided', params)],
   };
 }
 
-function withCombination(plan: RecipientPlan, { combinedRules }: CompiledRule): RecipientPlan {
-  if (!combinedRules) return plan;
-  // After the first two steps, which give the direction and the rule.
-  const step = reason('step.combined', { rules: combinedRules.map((name) => `'${name}'`) });
-  return { ...plan, reasons: plan.reasons.toSpliced(2, 0, step) };
-}
-
-/** The pipeline makes every search that a decision needs, so only earlier evaluations find one missing. */
-function quarantineForContent(
-  { recipient, rule, reasons, asks }: RecipientPlan,
-  rules: readonly Reason[],
-  isSearched: boolean,
-): RecipientPlan {
-  const failure = isSearched ? 'content-unreadable' : 'content-not-searched';
+function quarantineForContent({ candidates, plans }: Disagreement, context: PlanContext): RecipientPlan {
+  const undecidedIndex = candidates.rules.findIndex(({ searches }) =>
+    searches.some(({ key }) => key === candidates.undecidedSearches[0]?.key),
+  );
+  const { recipient, rule, asks } = plans[Math.max(undecidedIndex, 0)]!;
+  const isUnreadable = isSearched(candidates, context);
+  const failure = isUnreadable ? 'content-unreadable' : 'content-not-searched';
+  const params = { cause: reason(`failure.${failure}`), rules: nameCandidates(candidates) };
   return {
     recipient,
     rule,
@@ -106,62 +106,41 @@ function quarantineForContent(
       kind: 'hold',
       reason: failure,
       byRule: true,
-      ...(isSearched && { override: OVERRIDES.unreadable }),
+      override: isUnreadable ? OVERRIDES.unreadable : undefined,
     },
     // The rule's alert recipients must learn that a message is waiting for review.
-    ...(asks && { asks: { ...asks, makeKeys: [] } }),
-    reasons: [
-      ...reasons.slice(0, 2),
-      reason('step.undecided', { cause: reason(`failure.${failure}`), rules }),
-    ],
+    asks: asks && { ...asks, makeKeys: [] },
+    reasons: [...explainChoice(rule, context), reason('step.undecided', params)],
   };
 }
 
+const findSafestOrEncrypting = (plans: readonly RecipientPlan[]): RecipientPlan | undefined =>
+  findSafest(plans) ?? findSafest(plans, withoutClearSignatures);
+
 /** Releasing unreadable content skips the rules that would stop it, but never one that would encrypt it. */
-function planAfterRelease(plans: readonly RecipientPlan[], rules: readonly Reason[]): RecipientPlan {
+function planAfterRelease({ candidates, plans }: Disagreement): RecipientPlan {
   const encrypts = ({ recipient, copies }: RecipientPlan): boolean =>
-    copies.some(({ deliverTo, protection }) => deliverTo === recipient && protection.encrypt !== null);
+    copies.some(({ deliverTo, protection }) => deliverTo === recipient && isEncrypted(protection));
   const plan =
-    findStrictest(plans) ??
+    findSafestOrEncrypting(plans) ??
     plans.find(({ end }) => end.kind === 'hold' || end.kind === 'back-to-sender') ??
     plans.find(encrypts) ??
     plans.at(-1)!;
-  const cause = reason('failure.content-unreadable');
-  return { ...plan, reasons: [...plan.reasons, reason('step.strictest', { cause, rules })] };
+  const params = { cause: reason('failure.content-unreadable'), rules: nameCandidates(candidates) };
+  return withReasons(plan, reason('step.strictest', params));
 }
 
-function findStrictest(plans: readonly RecipientPlan[]): RecipientPlan | undefined {
-  const strictestBy = (toRequirement: (plan: RecipientPlan) => RecipientPlan): RecipientPlan | undefined =>
-    plans.find((plan) =>
-      plans.every((other) => plan === other || isAtLeastAsProtective(plan, toRequirement(other))),
-    );
-  return strictestBy((plan) => plan) ?? strictestBy(withoutClearSignatures);
-}
-
-/** `plans` has at least two entries, the first from a rule that may or may not match. */
-function strictestForUnknownFiles(plans: readonly RecipientPlan[], rules: readonly Reason[]): RecipientPlan {
-  const params = { cause: reason('cause.opaqueAttachments'), rules };
-  const strictest = findStrictest(plans);
-  if (strictest) return { ...strictest, reasons: [...strictest.reasons, reason('step.strictest', params)] };
-  const { recipient, rule, reasons } = plans[0]!;
-  const end = { kind: 'hold', reason: CONTENT_UNKNOWN, byRule: true } as const;
+function planForUnknownFiles({ candidates, plans }: Disagreement, context: PlanContext): RecipientPlan {
+  const params = { cause: reason('cause.opaqueAttachments'), rules: nameCandidates(candidates) };
+  const safest = findSafestOrEncrypting(plans);
+  if (safest) return withReasons(safest, reason('step.strictest', params));
+  // The first plan is that of a rule that may or may not match.
+  const { recipient, rule } = plans[0]!;
   return {
     recipient,
     rule,
     copies: [],
-    end,
-    reasons: [...reasons.slice(0, 1), reason('step.undecided', params)],
+    end: { kind: 'hold', reason: CONTENT_UNKNOWN, byRule: true },
+    reasons: [explainDirection(context), reason('step.undecided', params)],
   };
 }
-
-const CONTENT_UNKNOWN = 'the attachments cannot be inspected';
-
-/** A rule that only encrypts is stricter than one that only signs. */
-const withoutClearSignatures = (plan: RecipientPlan): RecipientPlan => ({
-  ...plan,
-  copies: plan.copies.map((copy) => (copy.protection.encrypt ? copy : { ...copy, protection: UNPROTECTED })),
-});
-
-/** Equal for plans that have the same effect. */
-export const planEffectKey = ({ copies, end, keysApart, asks }: RecipientPlan): string =>
-  serialiseFacts([copies, end, keysApart, asks]);

@@ -4,12 +4,11 @@ import type { ContentSearch } from '../conditions/content-condition.ts';
 import { getDirection, type MailFacts, type RecipientFacts } from '../facts.ts';
 import { evaluateRule, findCandidateRules } from '../rules/candidate-rules.ts';
 import type { CompiledRuleSet } from '../rules/compile.ts';
+import { withKeysAssumed } from './failed-lookups.ts';
 import { reachedMonitors } from './monitor-rules.ts';
-import { leavesUnencrypted, omitCommands } from './plan-commands.ts';
-import { conversationVariants } from './plan-conversation.ts';
 import { asDelegate } from './plan-delegates.ts';
-import { withKeysAssumed } from './plan-failed-lookup.ts';
-import { planUnderUncertainty } from './plan-uncertain.ts';
+import { planByRules } from './plan-uncertain.ts';
+import { leavesUnencrypted, omitCommands, variantsToLookUp } from './variants.ts';
 
 type SearchFinder = (
   ruleSet: CompiledRuleSet,
@@ -23,9 +22,7 @@ const filterMissing = (searches: readonly ContentSearch[], { content }: Recipien
 
 /** The searches that are still missing, for every variant of the facts that `decide` evaluates. */
 export const requiredSearches: SearchFinder = (ruleSet, mail, recipient, overriddenRules) =>
-  conversationVariants(mail).flatMap((variant) =>
-    missingSearches(ruleSet, variant, recipient, overriddenRules),
-  );
+  variantsToLookUp(mail).flatMap((variant) => missingSearches(ruleSet, variant, recipient, overriddenRules));
 
 const missingSearches: SearchFinder = (ruleSet, mail, recipient, overriddenRules) => {
   if (!ruleSet.testsContent || getDirection(mail.zone, recipient.isOurs) === 'relay') return [];
@@ -40,12 +37,12 @@ const missingSearches: SearchFinder = (ruleSet, mail, recipient, overriddenRules
     const searchesFor = (variant: MailFacts): ContentSearch[] =>
       filterMissing(findCandidateRules(ruleSet, variant, facts, overriddenRules).undecidedSearches, facts);
     const searches = searchesFor(mail);
-    // A command that would remove protection is ignored (plan-commands.ts).
+    // A command that would remove protection is ignored (variants.ts).
+    const context = { ruleSet, mail, recipient: facts, overrides: overriddenRules };
     const mayIgnoreCommands =
       mail.commands.size > 0 &&
       !ruleSet.source.commandsMayUnprotect &&
-      (searches.length > 0 ||
-        leavesUnencrypted(planUnderUncertainty(ruleSet, mail, facts, overriddenRules), mail, facts));
+      (searches.length > 0 || leavesUnencrypted(planByRules(context), context));
     return mayIgnoreCommands ? [...new Set([...searches, ...searchesFor(omitCommands(mail))])] : searches;
   });
 };

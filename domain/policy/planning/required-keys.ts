@@ -5,7 +5,9 @@
 
 import { getDirection, type MailFacts, type RecipientFacts, type SignMethod } from '../facts.ts';
 import type { CompiledRuleSet } from '../rules/compile.ts';
-import { planWithEncryptionDemand } from './plan-encryption-demand.ts';
+import type { PlanContext } from './context.ts';
+import { requiredProtection } from './floor.ts';
+import { raiseToFloor } from './raise-to-floor.ts';
 
 /** Empty if the recipient has a personal or assigned key, unless the rule does not allow its kind and discovery applies. */
 export function requiredKeys(
@@ -30,8 +32,14 @@ export function requiredKeys(
       return false;
     },
     pdf: possible.pdf,
-    ...(possible.webmail !== undefined && { webmail: possible.webmail }),
+    webmail: possible.webmail,
   };
-  planWithEncryptionDemand(ruleSet, mail, { ...recipient, possible: recording }, overriddenRules);
+  const context: PlanContext = {
+    ruleSet,
+    mail,
+    recipient: { ...recipient, possible: recording },
+    overrides: overriddenRules,
+  };
+  raiseToFloor(context, requiredProtection(context));
   return hasKey && [...required].some((method) => possible[method]) ? [] : [...required];
 }

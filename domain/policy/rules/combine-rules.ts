@@ -51,7 +51,7 @@ function combine(requested: CompiledRule, later: CompiledRule): CompiledRule {
 const isDeepEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 
 function combinedPasses(requested: Rule, later: Rule, isBinding: boolean): Pass[] {
-  // A command that does not encrypt is ignored altogether if it would remove protection (plan-commands.ts).
+  // A command that does not encrypt is ignored altogether if it would remove protection (planning/variants.ts).
   if (!recipientAction(requested, 'encrypt')) return requested.passes;
   const changeOwnPasses = (change: (actions: Action[]) => Action[]): Pass[] =>
     requested.passes.map((pass) =>

@@ -1,6 +1,6 @@
 /**
  * Finds subject commands that would remove protection, by letting a message go out unencrypted or bypass a rule that
- * would stop it. Such commands are ignored (plan-commands.ts): senders may add protection, but are not trusted to
+ * would stop it. Such commands are ignored (planning/variants.ts): senders may add protection, but are not trusted to
  * remove it. Pure.
  */
 import type { Pass } from '../actions.ts';

@@ -21,7 +21,7 @@ interface Context {
   readonly recipient: RecipientFacts;
   /** The rule encrypts because of a keyword, a label or content. */
   readonly isConfidential: boolean;
-  readonly overriddenRules: readonly string[];
+  readonly overrides: readonly string[];
 }
 
 interface Handling {
@@ -38,13 +38,13 @@ export const isReleasableBounce = (pass: Pass, mail: MailFacts, recipient: Recip
   isRecipientPass(pass);
 
 export function handleAutomaticMessage(pass: Pass, context: Context, reasons: Reason[]): Handling {
-  const { ruleSet, mail, recipient, overriddenRules } = context;
+  const { ruleSet, mail, recipient, overrides } = context;
   const encrypt = pass.actions.find((action) => action.do === 'encrypt');
   const strip = (stripping: Stripping): Handling => {
     reasons.push(reason(`step.stripped.${stripping}`));
     return { pass: withoutActions(pass, ['sign', 'encrypt', 'linkFiles', 'attachKeys']), stripping };
   };
-  const isReleased = overriddenRules.includes(OVERRIDES.bounce) && isReleasableBounce(pass, mail, recipient);
+  const isReleased = overrides.includes(OVERRIDES.bounce) && isReleasableBounce(pass, mail, recipient);
   if (encrypt && isReleased && directMethods(pass, encrypt, recipient).length === 0) return strip('all');
 
   const kind = mail.automatic;
@@ -87,6 +87,7 @@ function mayBeProtected(encrypt: ActionByName<'encrypt'>, context: Context): boo
     encrypt.methods.includes('tls') ||
     mail.conversation !== undefined ||
     mail.isVisitorReply === true ||
+    mail.repeatsHiddenSubject === true ||
     mail.commands.size > 0 ||
     [encrypt.headers, recipient.form?.headers].includes('hidden') ||
     (ruleSet.source.conversationExceptions ?? []).length > 0

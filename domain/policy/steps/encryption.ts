@@ -32,22 +32,24 @@ export const SMS_FAILURES = {
   'no-number': 'phone-number-missing',
 } as const;
 
-export type EncryptionChoice =
-  | {
-      readonly method: Method | null;
-      /** See `Protection`. */
-      readonly preferred?: readonly Method[];
-      readonly tlsLevel?: VerifiedTlsLevel;
-      readonly toClient?: boolean;
-      readonly signIn?: readonly SignInMethod[];
-    }
-  | {
-      readonly failureAction: 'back-to-sender' | 'hold';
-      readonly waitsFor: readonly Method[];
-      readonly toClient: boolean;
-      /** Set if webmail failed only for lack of a sign-in method. */
-      readonly smsObstacle?: SmsUnavailableReason;
-    };
+/** See `Protection`. */
+export interface Encryption {
+  readonly method: Method | null;
+  readonly preferred?: readonly Method[];
+  readonly tlsLevel?: VerifiedTlsLevel;
+  readonly toClient?: boolean;
+  readonly signIn?: readonly SignInMethod[];
+}
+
+export interface EncryptionFailure {
+  readonly failureAction: 'back-to-sender' | 'hold';
+  readonly waitsFor: readonly Method[];
+  readonly toClient: boolean;
+  /** Set if webmail failed only for lack of a sign-in method. */
+  readonly smsObstacle?: SmsUnavailableReason;
+}
+
+type EncryptionChoice = Encryption | EncryptionFailure;
 
 export function chooseEncryption(
   pass: Pass,
@@ -155,7 +157,11 @@ function chooseMethod(
         const preferred = awaitableMethods(methods.slice(0, i)).filter(
           (candidate) => candidate !== 'webmail' || !smsObstacle,
         );
-        return { method, ...(preferred.length > 0 && { preferred }), ...('signIn' in choice && choice) };
+        return {
+          method,
+          preferred: preferred.length > 0 ? preferred : undefined,
+          signIn: 'signIn' in choice ? choice.signIn : undefined,
+        };
       }
       smsObstacle = choice.smsObstacle;
       reasons.push(
@@ -185,6 +191,6 @@ function chooseMethod(
     failureAction: otherwise,
     waitsFor: awaitableMethods(methods),
     toClient,
-    ...(smsObstacle && { smsObstacle }),
+    smsObstacle,
   };
 }

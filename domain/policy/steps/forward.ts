@@ -34,7 +34,7 @@ export function planForwardings(
   pass: Pass,
   mail: MailFacts,
   { organisation, isPartlyEncrypted }: Pick<RecipientFacts, 'organisation' | 'isPartlyEncrypted'>,
-  factsByAddress: ReadonlyMap<string, RecipientFacts>,
+  factsByAddress: ReadonlyMap<string, RecipientFacts> | undefined,
 ): Forwarding[] {
   const action = pass.actions.find((candidate) => candidate.do === 'forward');
   // Encryption to a mail client's key also applies to anyone who receives the message in the recipient's place.
@@ -42,7 +42,7 @@ export function planForwardings(
     mail.zone === 'outside' ||
     pass.actions.some((candidate) => candidate.do === 'encrypt' && candidate.to === 'client');
   return canonicalAddresses(action?.to ?? []).map((address) => {
-    const targetFacts = factsByAddress.get(address);
+    const targetFacts = factsByAddress?.get(address);
     const recipient: RecipientFacts = {
       address,
       enrolled: false,

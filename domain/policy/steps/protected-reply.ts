@@ -1,47 +1,73 @@
 /**
- * A reply to a message written in one of our web portals is never sent unencrypted, whatever the rules say, since it
- * usually quotes that message. Pure.
+ * Adds encryption to a pass that could send a message below its floor (planning/floor.ts): a reply to a message written in
+ * one of our web portals, which usually quotes it, or a message that repeats a hidden subject. Pure.
  */
-import type { Action, Pass } from '../actions.ts';
+import type { Pass } from '../actions.ts';
 import type { MailFacts, Method, RecipientFacts } from '../facts.ts';
 import { type Reason, reason } from '../reasons.ts';
+import { type CompiledRuleSet, testsConversation } from '../rules/compile.ts';
+import { type ActionByName, isTerminalPass, recipientAction } from '../rules/rule-actions.ts';
+import { usesSignIn } from '../rules/stricter-actions.ts';
 
-const TERMINAL_ACTIONS: readonly Action['do'][] = ['hold', 'delete', 'backToSender'];
+type Encrypt = ActionByName<'encrypt'>;
 
-/** Changes a pass only if it could send the reply unencrypted. */
+const WITH_KEYS_ONLY: Encrypt = {
+  do: 'encrypt',
+  methods: ['smime', 'openpgp'],
+  otherwise: 'back-to-sender',
+  headers: 'copied',
+};
+
+/** `forHiddenSubject` is from `subjectHidingAction`, if the rules alone would reveal the subject. */
 export function protectReply(
   pass: Pass,
   { isVisitorReply, conversation }: MailFacts,
   recipient: RecipientFacts,
+  forHiddenSubject: Encrypt | undefined,
   reasons: Reason[],
 ): Pass {
-  if (!isVisitorReply && conversation !== 'portal') return pass;
+  const isPortalReply = isVisitorReply || conversation === 'portal';
+  if (!isPortalReply && !forHiddenSubject) return pass;
   if (recipient.isOurs || pass.deliverTo !== undefined) return pass;
   const existing = pass.actions.find((action) => action.do === 'encrypt');
-  const isSafe = existing
-    ? existing.otherwise !== 'clear'
-    : pass.actions.some((action) => TERMINAL_ACTIONS.includes(action.do));
-  if (isSafe) return pass;
-  const { methods = ['smime', 'openpgp'] as const, headers = 'copied' } = existing ?? {};
-  const encrypt: Action = {
-    ...existing,
-    do: 'encrypt',
-    methods: [...methods],
-    headers,
-    otherwise: 'back-to-sender',
-  };
-  if (methods.every((method) => method !== 'pdf' && method !== 'webmail')) {
-    if (isVisitorReply) {
-      // The visitor has no password, and the sender may have no phone number to pass one on.
-      encrypt.methods.push('webmail');
-      encrypt.signIn = ['email'];
-    } else encrypt.methods.push(...passwordMethods(recipient));
+  if (existing ? existing.otherwise !== 'clear' : isTerminalPass(pass)) return pass;
+  const otherActions = pass.actions.filter((action) => action !== existing && action.do !== 'nothing');
+  if (forHiddenSubject && !isPortalReply) {
+    reasons.push(reason('step.repeatsHiddenSubject'));
+    return { ...pass, actions: [...otherActions, forHiddenSubject] };
   }
   reasons.push(reason(isVisitorReply ? 'step.visitorReply' : 'step.portalReply'));
-  const otherActions = pass.actions.filter((action) => action !== existing && action.do !== 'nothing');
-  return { ...pass, actions: [...otherActions, encrypt] };
+  const encrypt = withPortalMethods(existing ?? WITH_KEYS_ONLY, isVisitorReply === true, recipient);
+  return { ...pass, actions: [...otherActions, { ...encrypt, otherwise: 'back-to-sender' }] };
 }
 
-/** Prefers the method that the recipient already uses. */
-const passwordMethods = ({ hasWebmailAccount }: RecipientFacts): Method[] =>
-  hasWebmailAccount ? ['webmail', 'pdf'] : ['pdf', 'webmail'];
+function withPortalMethods(
+  action: Encrypt,
+  isVisitor: boolean,
+  { hasWebmailAccount }: RecipientFacts,
+): Encrypt {
+  const { methods } = action;
+  if (usesSignIn(methods)) return action;
+  // The visitor has no password, and the sender may have no phone number to pass one on.
+  if (isVisitor) return { ...action, methods: [...methods, 'webmail'], signIn: ['email'] };
+  // The method that the recipient already uses comes first.
+  const passwordMethods: Method[] = hasWebmailAccount ? ['webmail', 'pdf'] : ['pdf', 'webmail'];
+  return { ...action, methods: [...methods, ...passwordMethods] };
+}
+
+/**
+ * How the site protects confidential mail: as its rule for conversations does, or else as one that hides subjects, preferably
+ * for a keyword or content. Without such a rule, no method is used that would need a new password or mailbox.
+ */
+export function subjectHidingAction({ rules }: CompiledRuleSet): Encrypt {
+  const mandatory = rules.flatMap(({ rule, isConfidential }) => {
+    const action = recipientAction(rule, 'encrypt');
+    return action && action.otherwise !== 'clear' ? [{ rule, action, isConfidential }] : [];
+  });
+  const hiding = mandatory.filter(({ action }) => action.headers === 'hidden');
+  const model =
+    mandatory.find(({ rule }) => testsConversation(rule)) ??
+    hiding.find(({ isConfidential }) => isConfidential !== null) ??
+    hiding[0];
+  return { ...(model?.action ?? WITH_KEYS_ONLY), headers: 'hidden' };
+}

@@ -27,9 +27,9 @@ export function chooseRoute(
   deliverTo: string | undefined,
   { isOurs, comesBack }: RecipientFacts,
   reasons: Reason[],
-): { route?: string } {
-  if (route === undefined) return {};
+): string | undefined {
+  if (route === undefined) return undefined;
   const isInternal = deliverTo === undefined && (isOurs || comesBack === true);
   reasons.push(reason(isInternal ? 'step.routeNotUsed' : 'step.route', { route }));
-  return isInternal ? {} : { route };
+  return isInternal ? undefined : route;
 }

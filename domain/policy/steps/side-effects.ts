@@ -18,13 +18,13 @@ export interface SideEffects {
   readonly scan?: ScanPolicy;
 }
 
-/** Returns null if the rule has no side effects. */
+/** Undefined if the rule has no side effects. */
 export function collectSideEffects(
   { passes }: Rule,
   mail: MailFacts,
   recipient: RecipientFacts,
   reasons: Reason[],
-): SideEffects | null {
+): SideEffects | undefined {
   const actions = passes.flatMap((pass) => pass.actions);
   const acknowledge = actions.some((action) => action.do === 'acknowledge');
   const alertTo = canonicalAddresses(actions.flatMap((action) => (action.do === 'alert' ? action.to : [])));
@@ -39,12 +39,13 @@ export function collectSideEffects(
   });
   const encryptActions = actions.filter((action) => action.do === 'encrypt');
   const hidesSubject =
+    mail.repeatsHiddenSubject === true ||
     encryptActions.some(({ headers }) => headers === 'hidden') ||
     (encryptActions.length > 0 && recipient.form?.headers === 'hidden');
   if (acknowledge) reasons.push(reason('step.acknowledged'));
   if (alertTo.length > 0) reasons.push(reason('step.alerted', { addresses: alertTo }));
-  const scan = findScanPolicy(passes);
+  const scan = findScanPolicy(passes) ?? undefined;
   const hasEffects = acknowledge || hidesSubject || alertTo.length > 0 || makeKeys.length > 0;
-  if (!scan && !hasEffects) return null;
-  return { acknowledge, alertTo, makeKeys, hidesSubject, ...(scan && { scan }) };
+  if (!scan && !hasEffects) return undefined;
+  return { acknowledge, alertTo, makeKeys, hidesSubject, scan };
 }

@@ -2,7 +2,7 @@
 
 import type { Condition } from '#domain/policy/conditions/condition.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import { planRecipient } from '#domain/policy/planning/plan.ts';
+import { decide } from '#domain/policy/planning/decide.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 import { type BenchRow, figureOf, quantile } from './bench-row.ts';
@@ -83,13 +83,15 @@ export async function bench(): Promise<BenchRow[]> {
     impossibleBecause: { smime: 'no certificate', openpgp: '', pdf: '' },
     hasPdfPassword: false,
   }));
-  const decide = (): number => {
+  const measure = (): number => {
     const started = performance.now();
     const mail = { ...MAIL }; // A new one each time, so that nothing is cached.
-    for (const recipient of recipients) planRecipient(benchRules, mail, recipient);
+    decide(() => benchRules, { mail, recipients, past: [], isPortalCopy: false, wordsGiven: [] });
     return performance.now() - started;
   };
-  for (let i = 0; i < 50; i++) decide(); // Warms up the JIT compiler.
-  const p99 = Array.from({ length: ROUNDS }, () => quantile(Array.from({ length: DECISIONS }, decide), 0.99));
+  for (let i = 0; i < 50; i++) measure(); // Warms up the JIT compiler.
+  const p99 = Array.from({ length: ROUNDS }, () =>
+    quantile(Array.from({ length: DECISIONS }, measure), 0.99),
+  );
   return [figureOf('P22', `decision, ${RULES} rules × ${RECIPIENTS} recipients, p99`, 'ms', p99)];
 }

@@ -10,7 +10,7 @@ import { OVERRIDES } from '#domain/policy/overrides.ts';
 import { decide } from '#domain/policy/planning/decide.ts';
 import { monitorMatches } from '#domain/policy/planning/monitor-rules.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
-import { planEffectKey } from '#domain/policy/planning/plan-uncertain.ts';
+import { planEffectKey } from '#domain/policy/planning/plan.ts';
 import { monitorSearches, requiredSearches } from '#domain/policy/planning/required-content.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/rules/compile.ts';

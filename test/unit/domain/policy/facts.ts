@@ -1,7 +1,8 @@
 /** Facts for rule tests: a message from alice@example.org to a partner who has every kind of key. */
 import assert from 'node:assert/strict';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import { planRecipient } from '#domain/policy/planning/plan.ts';
+import { decide } from '#domain/policy/planning/decide.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 
@@ -44,6 +45,19 @@ export function compileRules(rules: readonly unknown[], beside: object = {}): Co
   const read = parseRuleSet({ version: 1, ...beside, rules });
   assert.ok('ruleSet' in read, JSON.stringify(read));
   return compileRuleSet(read.ruleSet);
+}
+
+/** The plan as it is recorded, without the fields that are undefined. */
+export function planRecipient(
+  ruleSet: CompiledRuleSet,
+  message: MailFacts,
+  recipient: RecipientFacts,
+  past: readonly string[] = [],
+  others: ReadonlyMap<string, RecipientFacts> = new Map(),
+): RecipientPlan {
+  const view = { mail: message, recipients: [recipient], others: [...others.values()], past };
+  const [plan] = decide(() => ruleSet, { ...view, isPortalCopy: false, wordsGiven: [] });
+  return JSON.parse(JSON.stringify(plan));
 }
 
 const ruleFor = (when: unknown) => ({ name: 'x', when, passes: [{ actions: [{ do: 'delete' }] }] });

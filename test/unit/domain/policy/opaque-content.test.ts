@@ -3,10 +3,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { AttachmentFacts, DetectedFile } from '#domain/policy/facts.ts';
-import { planUnderUncertainty } from '#domain/policy/planning/plan-uncertain.ts';
 import { needsDetectedTypes } from '#domain/policy/rules/detected-types.ts';
 import { ruleSetSchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
-import { compileRules, mail, partner } from './facts.ts';
+import { compileRules, mail, partner, planRecipient } from './facts.ts';
 
 const FRAGMENT = { name: '', type: 'message/partial', isOpaque: true };
 const PDF = { attachment: { name: '*.pdf' } };
@@ -23,7 +22,7 @@ function planned(
     { name: 'first', when, passes: [{ actions: [first] }] },
     { name: 'rest', when: { always: true }, passes: [{ actions: [rest] }] },
   ];
-  return planUnderUncertainty(compileRules(rules), { ...mail, attachments }, partner, past);
+  return planRecipient(compileRules(rules), { ...mail, attachments }, partner, past);
 }
 
 describe('content that cannot be inspected', () => {
@@ -78,7 +77,7 @@ describe('the detected type', () => {
       { name: 'rest', when: { always: true }, passes: [{ actions: [NOTHING] }] },
     ]);
   const ruleFor = (attachment: object, detectedFiles?: DetectedFile[]) =>
-    planUnderUncertainty(
+    planRecipient(
       ruleSet({ attachment }),
       { ...mail, attachments: [declared], ...(detectedFiles && { detectedFiles }) },
       partner,

@@ -3,12 +3,13 @@
  * both the record and the message's trace. Pure.
  */
 
+import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import { type EvaluatedRule, explainRules } from '#domain/policy/analysis/explain.ts';
 import { getDirection, type RecipientFacts, USER_UNKNOWN } from '#domain/policy/facts.ts';
 import { type DecisionView, decide, singleRecipientView } from '#domain/policy/planning/decide.ts';
 import type { DecisionRecord } from '#domain/policy/planning/decision-record.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
-import { effectiveFacts } from '#domain/policy/planning/plan-commands.ts';
+import { effectiveFacts } from '#domain/policy/planning/variants.ts';
 import { describeReasons, formatReason, type Reason } from '#domain/policy/reasons.ts';
 import { serialiseFacts } from '#domain/policy/recorded-facts.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
@@ -116,6 +117,20 @@ function withoutWording({ reasons: _, awaitsLookup, inDoubt, end, ...plan }: Rec
 
 const formatReasons = (reasons: readonly Reason[]): string => reasons.map(formatReason).join('; ');
 
+/** The order of a plan's fields may change between versions. */
+const serialiseSorted = (plan: RecipientPlan): string =>
+  new TextDecoder().decode(canonicalJson(JSON.parse(serialiseFacts(plan))));
+
+/**
+ * Earlier versions left out or reordered some steps after a release. The earliest recorded English text instead of codes,
+ * which only their trace can be compared with.
+ */
+function areReproduced(recorded: readonly Reason[], replayed: readonly Reason[]): boolean {
+  if (recorded.some((step) => typeof step === 'string')) return true;
+  const steps = new Set(replayed.map(formatReason));
+  return recorded.every((step) => steps.has(formatReason(step)));
+}
+
 function findDifferences(
   original: RecipientPlan,
   replayedPlan: RecipientPlan,
@@ -123,15 +138,14 @@ function findDifferences(
 ): ReplayDifference[] {
   const recorded = withoutWording(original);
   const replayed = withoutWording(replayedPlan);
-  // Earlier versions recorded English text instead of codes. Only their trace can be compared with it.
-  const expected = original.reasons.some((reason) => typeof reason === 'string')
+  const expected = areReproduced(original.reasons, replayedPlan.reasons)
     ? original.reasons
     : replayedPlan.reasons;
   const pairs: [ReplayDifference['what'], string, string][] = [
     ['rule', original.rule ?? '', replayedPlan.rule ?? ''],
     ['result', describePlan(recorded).result, describePlan(replayed).result],
     ['reasons', formatReasons(original.reasons), formatReasons(expected)],
-    ['details', serialiseFacts(recorded), serialiseFacts(replayed)],
+    ['details', serialiseSorted(recorded), serialiseSorted(replayed)],
   ];
   if (trace.ruleBook) {
     // Later stages append their own reasons to those of the decision.

@@ -21,8 +21,8 @@ import { effectiveCommands } from '#domain/policy/commands/key-commands.ts';
 import type { AttachmentFacts, DetectedFile, RecipientFacts, SignMethod } from '#domain/policy/facts.ts';
 import type { RuleSetLookup } from '#domain/policy/planning/decide.ts';
 import { requiredDirectoryLookups } from '#domain/policy/planning/directory-lookups.ts';
-import { conversationVariants } from '#domain/policy/planning/plan-conversation.ts';
 import { requiredKeys } from '#domain/policy/planning/required-keys.ts';
+import { variantsToLookUp } from '#domain/policy/planning/variants.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 import { needsDetectedTypes } from '#domain/policy/rules/detected-types.ts';
 import { referencedAddresses } from '#domain/policy/steps/referenced-addresses.ts';
@@ -180,7 +180,7 @@ function collectAddresses(
   find: (...input: Parameters<typeof requiredDirectoryLookups>) => readonly string[],
 ): string[] {
   const recipients = header.portalCopy ? [] : header.envelope.recipients;
-  const variants = conversationVariants(facts);
+  const variants = variantsToLookUp(facts);
   const addresses = recipients.flatMap(({ address }) => {
     const recipient = recipientFacts.get(address);
     if (!recipient) return [];

@@ -39,7 +39,7 @@ export function decideMessage(
   const view = buildDecisionView(message);
   const policies = new Set(view.recipients.map(({ address }) => getPolicy(address)));
   const fields = [...policies].flatMap((policy) => [...policy.fields]);
-  const decided = decideAndRecord(getRuleSet, view, [...fields, ...facts.draftFields]);
+  const { floors: _, ...decided } = decideAndRecord(getRuleSet, view, [...fields, ...facts.draftFields]);
   const record = {
     spoolId: message.header.spoolId,
     atMs: Date.now(),

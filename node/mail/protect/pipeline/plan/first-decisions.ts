@@ -12,8 +12,8 @@ import type { FirstDecision } from '#domain/policy/first-decision.ts';
 import { OVERRIDES } from '#domain/policy/overrides.ts';
 import { isConfidential } from '#domain/policy/planning/conversation-marks.ts';
 import type { RuleSetLookup } from '#domain/policy/planning/decide.ts';
+import { encryptActions, encryptedCopies } from '#domain/policy/planning/first-decision-copies.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
-import { encryptActions, encryptedCopies } from '#domain/policy/planning/plan-first-decision.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 import { LOOKUP_PENDING } from './pending-lookups.ts';
 

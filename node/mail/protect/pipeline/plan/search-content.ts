@@ -7,8 +7,8 @@ import type { ContentSearch } from '#domain/policy/conditions/content-condition.
 import type { Inspection } from '#domain/policy/content/inspection.ts';
 import { type ContentFacts, type ContentFinding, toContentFinding } from '#domain/policy/content-facts.ts';
 import type { RuleSetLookup } from '#domain/policy/planning/decide.ts';
-import { effectiveFacts } from '#domain/policy/planning/plan-commands.ts';
 import { monitorSearches, requiredSearches } from '#domain/policy/planning/required-content.ts';
+import { effectiveFacts } from '#domain/policy/planning/variants.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 import { needsDecryptedTypes } from '#domain/policy/rules/detected-types.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';

@@ -3,9 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ruleOnlyRecipients } from '#domain/policy/analysis/rule-only-recipients.ts';
 import type { MailFacts } from '#domain/policy/facts.ts';
-import { planRecipient } from '#domain/policy/planning/plan.ts';
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
-import { compileRules, conditionWarnings, holds, mail, partner, refusal } from '../facts.ts';
+import { compileRules, conditionWarnings, holds, mail, partner, planRecipient, refusal } from '../facts.ts';
 
 const lists = {
   board: ['ceo@example.org', 'CFO@Example.org', '.board.example.org', '/^it-\\d+@/'],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { MailFacts } from '#domain/policy/facts.ts';
+import type { PlanContext } from '#domain/policy/planning/context.ts';
 import { type RecipientPlan, UNPROTECTED } from '#domain/policy/planning/plan.ts';
 import { planScan } from '#domain/policy/planning/plan-scan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
@@ -33,7 +33,12 @@ function outcomeOf(
     },
   };
   const result = findings && { scanners: ['clamd a'], ...findings };
-  const { end, copies, reasons } = planScan(plan, result, { sender, author: null } as MailFacts, past);
+  const context = {
+    mail: { sender, author: null },
+    recipient: { scan: result },
+    overrides: past,
+  } as PlanContext;
+  const { end, copies, reasons } = planScan(plan, context);
   assert.equal(copies.length, end.kind === 'delivered' ? 1 : 0);
   if (end.kind === 'hold') return `${end.override} ${end.reason}`;
   return end.kind === 'back-to-sender' ? end.failure : `${end.kind}: ${reasons.map(formatReason)}`;

@@ -3,11 +3,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import { planRecipient } from '#domain/policy/planning/plan.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 import { ruleSetSchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
-import { compileRules, mail, partner } from '../facts.ts';
+import { compileRules, mail, partner, planRecipient } from '../facts.ts';
 
 const large: MailFacts = { ...mail, filesBytes: 30_000_000, sizeBytes: 41_000_000 };
 const reader: RecipientFacts = { ...partner, possible: { ...partner.possible, webmail: true } };

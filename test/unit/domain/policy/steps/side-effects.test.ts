@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import { planRecipient, type RecipientPlan } from '#domain/policy/planning/plan.ts';
-import { planWithEncryptionDemand } from '#domain/policy/planning/plan-encryption-demand.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 import { referencedAddresses } from '#domain/policy/steps/referenced-addresses.ts';
+import { planRecipient } from '../facts.ts';
 
 const mail: MailFacts = {
   zone: 'inside',
@@ -74,7 +74,7 @@ describe('a message to a user without keys in another organisation on the gatewa
   const neighbour = { ...facts('nina@neighbour.example'), comesBack: true };
   const encryptionDemand = { isCommand: true, exceptions: new Set(), addedByServer: new Set() };
   const planWithButton = (pass: unknown): RecipientPlan =>
-    planWithEncryptionDemand(createRuleSet(pass), { ...mail, encryptionDemand }, neighbour, [], others);
+    planRecipient(createRuleSet(pass), { ...mail, encryptionDemand }, neighbour, [], others);
 
   it('becomes a PDF only if the rule allows neither S/MIME nor OpenPGP', () => {
     const methodFor = (...methods: string[]) =>

@@ -3,13 +3,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { type RecipientFacts, UNLISTED } from '#domain/policy/facts.ts';
-import { isAtLeastAsProtective } from '#domain/policy/planning/compare-plans.ts';
 import { requiredDirectoryLookups } from '#domain/policy/planning/directory-lookups.ts';
-import { planRecipient } from '#domain/policy/planning/plan.ts';
+import { canReplace } from '#domain/policy/planning/protection-order.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { ruleSetSchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
 import { getMailboxSignInMethods } from '#domain/policy/steps/sign-in.ts';
-import { compileRules, mail, partner, ruleProblems } from '../facts.ts';
+import { compileRules, mail, partner, planRecipient, ruleProblems } from '../facts.ts';
 
 const large = { ...mail, filesBytes: 30_000_000 };
 const reader = (sms: RecipientFacts['sms']): RecipientFacts => ({
@@ -103,8 +102,8 @@ describe('signIn', () => {
     const [password, code] = [encrypt(), encrypt(['password', 'email'])].map((action) =>
       plan('possible', action),
     );
-    assert.equal(isAtLeastAsProtective(password!, code!), true);
-    assert.equal(isAtLeastAsProtective(code!, password!), false);
+    assert.equal(canReplace(password!, code!), true);
+    assert.equal(canReplace(code!, password!), false);
   });
 
   it('needs at least one method, and a schema that older gateways reject', () => {

@@ -4,7 +4,6 @@ import { it } from 'node:test';
 import { findWeakenedRules } from '#domain/policy/analysis/weakened-rules.ts';
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import { findNoticeSigning } from '#domain/policy/planning/notice-signing.ts';
-import { planWithConversation } from '#domain/policy/planning/plan-conversation.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { coverageGaps } from '#domain/policy/rules/coverage.ts';
 import { recipientAction } from '#domain/policy/rules/rule-actions.ts';
@@ -19,7 +18,7 @@ import {
   ruleSetFromChoices,
   WITHOUT_KEY_CHOICES,
 } from '#domain/policy/templates/rule-set-choices.ts';
-import { mail, partner } from '../facts.ts';
+import { mail, partner, planRecipient } from '../facts.ts';
 
 const chosen = (choices: object): RuleSet => ruleSetFromChoices(ruleChoicesSchema.parse(choices));
 const stranger: RecipientFacts = {
@@ -29,7 +28,7 @@ const stranger: RecipientFacts = {
 const SECURE = { commands: new Set(['secure']) };
 
 const protection = (ruleSet: RuleSet, facts: Partial<MailFacts>, recipient = stranger) =>
-  planWithConversation(compileRuleSet(ruleSet), { ...mail, ...facts }, recipient, []).copies[0]?.protection;
+  planRecipient(compileRuleSet(ruleSet), { ...mail, ...facts }, recipient, []).copies[0]?.protection;
 
 it('writes a complete rule set without warnings for every combination', () => {
   const everything = {

@@ -6,12 +6,11 @@ import { SUBJECT_TAGS } from '#domain/mail/status/subject-tags.ts';
 import { effectiveCommands } from '#domain/policy/commands/key-commands.ts';
 import { withContextWords } from '#domain/policy/commands/status-tag-words.ts';
 import { commandFacts } from '#domain/policy/commands/subject-commands.ts';
-import { planWithConversation } from '#domain/policy/planning/plan-conversation.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
 import { RULE_SET_TEMPLATES } from '#domain/policy/templates/template-names.ts';
-import { compileRules as compiled, mail, partner, ruleWarnings } from '../facts.ts';
+import { compileRules as compiled, mail, partner, planRecipient, ruleWarnings } from '../facts.ts';
 
 const keyless = { ...partner, possible: { smime: false, openpgp: false, pdf: true } };
 const wherePossible = ruleSetTemplate('where-possible');
@@ -26,7 +25,7 @@ function outcome(
     withContextWords(findCommandCandidates(subject), subject, isReply, ['pin', 'neu']),
     effectiveCommands(ruleSet.commands),
   );
-  const { end, copies } = planWithConversation(
+  const { end, copies } = planRecipient(
     compileRuleSet(ruleSet),
     { ...mail, subject, ...commands },
     recipient,

@@ -1,0 +1,68 @@
+/** Applies the rules, and adds the encryption that the floor demands if they do not give it. Pure. */
+
+import { type Reason, reason } from '../reasons.ts';
+import { subjectHidingAction } from '../steps/protected-reply.ts';
+import type { PlanContext } from './context.ts';
+import { type Floor, findShortfall, requiredByButton, requirementsOf } from './floor.ts';
+import { bounceOrQuarantine, type Copy, type RecipientPlan, withReasons } from './plan.ts';
+import { PROTECTION_LEVEL } from './protection-order.ts';
+import { planStrictest, withSecureCommand } from './variants.ts';
+
+export function raiseToFloor(context: PlanContext, floor: Floor): RecipientPlan {
+  const plan = keepButtonPromise(context, floor);
+  if (!findShortfall(requirementsOf(floor, 'hidden-subject'), plan)) return plan;
+  const addedEncryption = subjectHidingAction(context.ruleSet);
+  return keepButtonPromise({ ...context, addedEncryption }, floor);
+}
+
+/** Where the rules would break the promise, they are applied again with the command `secure`. Failing that, the message bounces. */
+function keepButtonPromise(context: PlanContext, floor: Floor): RecipientPlan {
+  const { mail, recipient } = context;
+  const plan = withSubjectHidden(planStrictest(context), context, floor);
+  const promise = requirementsOf(floor, 'button');
+  if (promise.length === 0) return plan;
+  // A copy for another organisation on this gateway never leaves it, but is still encrypted if the rules can do so.
+  const wish = requiredByButton({ ...context, recipient: { ...recipient, comesBack: false } });
+  if (!findShortfall(wish, plan))
+    return mail.encryptionDemand?.isCommand ? withReasons(plan, reason('step.demand.button')) : plan;
+  const secured = withSubjectHidden(
+    planStrictest({ ...context, mail: withSecureCommand(mail) }),
+    context,
+    floor,
+  );
+  if (!findShortfall(promise, secured)) {
+    const step = reason('step.demand.previewed', { rule: plan.rule ?? '' });
+    return withReasons({ ...secured, addsSecureCommand: true }, step);
+  }
+  return {
+    recipient: recipient.address,
+    rule: secured.rule,
+    copies: [],
+    end: bounceOrQuarantine(mail, 'encryption-unavailable', ''),
+    addsSecureCommand: true,
+    reasons: [...secured.reasons.filter(explainsBounce), reason('step.demand.neverUnencrypted')],
+  };
+}
+
+const EXPLAINING_STEPS = /^step\.(?:direction\.|rule$|keyLookup$|methodUnavailable$)/;
+
+/** The other steps describe a delivery that does not take place. */
+const explainsBounce = (step: Reason): boolean =>
+  typeof step !== 'string' && EXPLAINING_STEPS.test(step.code);
+
+/** Hiding the subject of an encrypted copy needs no other rule or key. */
+function withSubjectHidden(plan: RecipientPlan, { recipient }: PlanContext, floor: Floor): RecipientPlan {
+  const requirement = floor.find(({ minimum }) => minimum.level === PROTECTION_LEVEL.subjectHidden);
+  // The recipient's profile hides it already, except in forwarded copies.
+  const isAffected = (copy: Copy): boolean =>
+    requirement?.appliesTo(copy, plan) === true &&
+    !(recipient.form?.headers && copy.protection.headers === 'hidden');
+  if (!requirement || !plan.copies.some(isAffected)) return plan;
+  const copies = plan.copies.map(
+    (copy): Copy =>
+      isAffected(copy) ? { ...copy, protection: { ...copy.protection, headers: 'hidden' } } : copy,
+  );
+  const step =
+    requirement.source === 'conversation' ? 'step.conversationHidesSubject' : 'step.repeatsHiddenSubject';
+  return withReasons({ ...plan, copies }, reason(step));
+}
