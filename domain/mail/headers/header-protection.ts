@@ -5,21 +5,29 @@
  * break the signature.
  */
 import { Buffer } from 'node:buffer';
-import { isNeverProtected, isTrace, isUserFacing } from '#domain/formats/mime/field-classes.ts';
+import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import { isNeverProtected, isUserFacing } from '#domain/formats/mime/field-classes.ts';
 import { inspectForTransport, isSevenBit } from '#domain/formats/mime/findings.ts';
 import { type HeaderField, structuredField } from '#domain/formats/mime/header.ts';
 import { normaliseField } from '#domain/formats/mime/normalise-field.ts';
 import { formatParameterised } from '#domain/formats/mime/parameters.ts';
 import { contentFields, isContentField } from '#domain/formats/mime/split-header.ts';
+import { decodeSubject, sanitizeLine } from '#domain/formats/mime/subject.ts';
 import { asBuffer, asciiBytes, latin1Text } from '#domain/formats/mime/text.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 
 /** RFC 5322 §2.1.1 */
 const LINE_LENGTH_RECOMMENDED = 78;
 
+/** RFC 9788 §3.2.1 */
+export const HIDDEN_SUBJECT = '[...]';
+const OMITTED_FIELDS: ReadonlySet<string> = new Set(['comments', 'keywords', 'thread-topic']);
+/** A shorter subject, such as "Confidential", can be in an unrelated field by chance. */
+const DISTINCT_SUBJECT_CHARS_MIN = 24;
+
 /**
  * `copied` is hcp_no_confidentiality (RFC 9788 §3.2.3): the outer fields equal the inner ones.
- * `hidden` is hcp_baseline (§3.2.1), and also hides Outlook's Thread-Topic, which repeats the subject.
+ * `hidden` is hcp_baseline (§3.2.1), and also omits fields that repeat the subject, such as Outlook's Thread-Topic.
  */
 export type HeaderPolicy = 'copied' | 'hidden';
 
@@ -43,12 +51,13 @@ export function protectHeader(
   const outer: Uint8Array[] = [];
   const copies: Uint8Array[] = [];
   const hpOuterFields: Uint8Array[] = [];
+  const hiddenSubject = encrypts && policy === 'hidden' ? decodeSubject(entity.header) : null;
   let hasVersion = false;
   for (const field of entity.header.fields) {
     // Bcc recipients must not be revealed.
     if (isContentField(field) || field.key === 'hp-outer' || field.key === 'bcc') continue;
     hasVersion ||= field.key === 'mime-version';
-    const outerField = encrypts && policy === 'hidden' ? obscureField(field) : normaliseField(field);
+    const outerField = hiddenSubject === null ? normaliseField(field) : obscureField(field, hiddenSubject);
     if (outerField !== null) outer.push(outerField);
     if (isNeverProtected(field.key) || !isUserFacing(field.key)) continue;
     copies.push(normaliseField(field, LINE_LENGTH_RECOMMENDED));
@@ -63,11 +72,17 @@ export function protectHeader(
 }
 
 /** RFC 9788 §3.2.1 */
-function obscureField(field: HeaderField): Uint8Array | null {
-  if (isTrace(field.key)) return normaliseField(field);
-  if (field.key === 'subject') return structuredField(field.name, '[...]');
-  const isOmitted = field.key === 'comments' || field.key === 'keywords' || field.key === 'thread-topic';
-  return isOmitted ? null : normaliseField(field);
+function obscureField(field: HeaderField, subject: string): Uint8Array | null {
+  if (field.key === 'subject') return structuredField(field.name, HIDDEN_SUBJECT);
+  return revealsSubject(field, subject) ? null : normaliseField(field);
+}
+
+/** Whether a field other than Subject gives the subject away. Addresses, ids and trace fields are needed for delivery. */
+export function revealsSubject({ key, value }: HeaderField, subject: string): boolean {
+  if (OMITTED_FIELDS.has(key)) return true;
+  if (subject === '' || isUserFacing(key) || isNeverProtected(key)) return false;
+  const isTelling = subject.length >= DISTINCT_SUBJECT_CHARS_MIN || /subject|topic/.test(key);
+  return isTelling && sanitizeLine(decodeEncodedWords(value)).includes(subject);
 }
 
 /** RFC 9788 §2.1.1: adds `hp` to the Content-Type, creating the default one (RFC 2045 §5.2) if necessary. */
