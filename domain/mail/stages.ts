@@ -12,6 +12,7 @@ import type { CloudRouting } from '#domain/mail/cloud/cloud-routes.ts';
 import type { NoticeTemplate } from '#domain/partners/notices/notice-template.ts';
 import type { MailFacts, Method, RecipientFacts } from '#domain/policy/facts.ts';
 import type { AuthenticationResults } from '#domain/policy/mail-authentication.ts';
+import type { Floor } from '#domain/policy/planning/floor.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { ExternalSender } from './author.ts';
@@ -73,12 +74,18 @@ export interface DecryptedMail extends ClassifiedMail {
 
 export interface PlannedMail extends DecryptedMail {
   readonly plans: readonly RecipientPlan[];
+  /** By recipient, as decided. Later steps may edit the plans, but no copy leaves with less than this. */
+  readonly floors: ReadonlyMap<string, Floor>;
 }
 
 /** One message to be queued. `chunks` can be iterated only once. */
 export interface OutgoingMail {
   /** Stable across repeated runs on the same received message. */
   readonly index: number;
+  /** The position, in the plans of `originalRecipients`, of the copy that it carries out. */
+  readonly pass: number;
+  /** The message before it was signed or encrypted. */
+  readonly version: MessageVersion;
   readonly recipients: readonly EnvelopeRecipient[];
   /** The recipients of the received message that this copy is for. */
   readonly originalRecipients: readonly string[];

@@ -6,16 +6,19 @@
 import { Buffer } from 'node:buffer';
 import { multipart } from '#domain/formats/mime/compose.ts';
 import { type Header, structuredField, textField } from '#domain/formats/mime/header.ts';
+import type { Octets } from '#domain/formats/mime/octets.ts';
 import { encodeQuotedPrintable } from '#domain/formats/mime/quoted-printable.ts';
 import { entityChunks } from '#domain/formats/mime/split-header.ts';
 import { decodeSubject } from '#domain/formats/mime/subject.ts';
 import { asciiBytes, concatChunks, utf8Bytes } from '#domain/formats/mime/text.ts';
-import type { Language } from '#domain/kernel/language.ts';
+import { type MimeEntity, walkEntities } from '#domain/formats/mime/tree.ts';
+import { LANGUAGES, type Language } from '#domain/kernel/language.ts';
 import type { Stripping } from '#domain/policy/steps/automatic-messages.ts';
 import { getHeaderAddresses } from './author-claim.ts';
 import { type AutomaticMessage, DELIVERY_ACTIONS, type ReportedRecipient } from './automatic-message.ts';
 import { formatTypedAddress, statusField } from './notices/dsn.ts';
 import { reportLanguages, reportTexts } from './notices/report-texts.ts';
+import { decodeTextPart } from './structure/text-parts.ts';
 
 /** Encryption would leave these readable too. */
 const RETAINED_FIELDS: ReadonlySet<string> = new Set([
@@ -29,7 +32,20 @@ const RETAINED_FIELDS: ReadonlySet<string> = new Set([
   'thread-index',
 ]);
 
+/** The parts that are written here, and the author's keys, which can be attached afterwards. */
+const STRIPPED_TYPES: ReadonlySet<string> = new Set([
+  'multipart/mixed',
+  'multipart/report',
+  'text/plain',
+  'text/rfc822-headers',
+  'message/delivery-status',
+  'message/disposition-notification',
+  'application/pgp-keys',
+  'application/x-pkcs7-certificates',
+]);
+
 const SUBJECT_CHARS_MAX = 200;
+const COMPARED_CHARS_MAX = 1000;
 
 type Texts = ReturnType<typeof reportTexts>;
 type Chunks = Iterable<Uint8Array>;
@@ -83,6 +99,33 @@ export function buildStrippedMessage(
       ]);
   }
 }
+
+/** How `entity`, which may be cut off, was stripped of the content of `message`. Undefined if it was not rebuilt here. */
+export function detectStripping(
+  message: AutomaticMessage,
+  octets: Octets,
+  entity: MimeEntity,
+): Stripping | undefined {
+  const parts = [...walkEntities(entity)];
+  if (!parts.every(({ contentType }) => STRIPPED_TYPES.has(contentType.value))) return undefined;
+  const readParts = (type: string): string =>
+    parts
+      .filter(({ contentType }) => contentType.value === type)
+      .map((part) => withoutWhiteSpace(decodeTextPart(octets, part) ?? ''))
+      .join('');
+  const text = readParts('text/plain');
+  const hasText = (expected: string): boolean =>
+    text.includes(withoutWhiteSpace(expected).slice(0, COMPARED_CHARS_MAX));
+  const [author = ''] = getHeaderAddresses(entity.header, ['from']);
+  const wordings = LANGUAGES.map((language) => getWording(message, author, reportTexts(language)));
+  if (!wordings.some((wording) => hasText(wording.text)))
+    return message.kind === 'absence' && hasText(message.text) ? 'quotes' : undefined;
+  const subject = decodeSubject(entity.header);
+  const hasStandardSubject = subject === '' || wordings.some(({ title }) => title === subject);
+  return hasStandardSubject && !/subject:/i.test(readParts('text/rfc822-headers')) ? 'all' : 'quotes';
+}
+
+const withoutWhiteSpace = (text: string): string => text.toWellFormed().replace(/\s+/g, '');
 
 const truncateSubject = (subject: string): string => subject.slice(0, SUBJECT_CHARS_MAX).toWellFormed();
 

@@ -19,6 +19,8 @@ import { noticeTexts } from './notice-texts.ts';
 
 const NO_FIELDS = new Uint8Array(0);
 
+export const NOTICE_BODY_BOUNDARY = '=_alternative';
+
 export interface RenderedNotice {
   readonly subject: string;
   readonly text: string;
@@ -80,7 +82,7 @@ export function buildNoticeBody(
       multipart(
         Buffer.concat([fields, structuredField('Content-Language', notice.language)]),
         'multipart/alternative',
-        '=_alternative',
+        NOTICE_BODY_BOUNDARY,
         [textPart('plain', text), htmlPart()],
       ),
   };

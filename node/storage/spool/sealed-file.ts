@@ -29,6 +29,8 @@ const PREAMBLE_BYTES = FILE_HEAD_BYTES + BOX_OVERHEAD_BYTES + KEY_BYTES;
 /** Small files are padded to a multiple of this, so that one can overwrite another without changing its size (spare-files.ts). */
 export const FILE_STEP_BYTES = 4096;
 
+export const hasSealedMagic = (start: Uint8Array): boolean => MAGIC.equals(start.subarray(0, MAGIC.length));
+
 export class SealedFileError extends Error {
   readonly code = 'sealed-file-damaged';
 }

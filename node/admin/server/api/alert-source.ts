@@ -126,6 +126,7 @@ const KINDS: Readonly<Record<AlertCode, AlertKind>> = {
   'gateway-twice': clusterAlert('/cluster'),
   'spool-nearly-full': gatewayAlert('/'),
   'mails-damaged': gatewayAlert('/mails/held', 'quarantine list'),
+  'mails-below-floor': gatewayAlert('/mails/held', 'quarantine list'),
   'mails-held': gatewayAlert('/mails/held', 'quarantine list'),
   'keys-undecided': clusterAlert(
     '/certificates',

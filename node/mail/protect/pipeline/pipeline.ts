@@ -3,6 +3,7 @@
  *
  *   parse → classify → decrypt → plan → rewrite → protect → enqueue
  *
+ * `protect` ends with the last check (`check/`), and `enqueue` takes only copies that have passed it.
  * A message to the decrypt address is not delivered: `later/` takes each message in it through these stages instead.
  * For a message that another gateway has decided, `handover/` supplies the plans.
  *

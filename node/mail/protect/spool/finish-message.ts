@@ -16,6 +16,7 @@ import type { MessageReport } from '#node/mail/protect/pipeline/contracts/report
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { isBelowFloor } from '#node/storage/spool/quarantine-folder.ts';
 import type { FileRecycler } from '#node/storage/spool/spare-files.ts';
 import { SPOOL_FILE_SUFFIX, toSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
@@ -57,6 +58,11 @@ export function createMessageFinisher(layout: Layout, recycler: FileRecycler, lo
     onReportQueued: (spoolId, queueId) => progress.notify({ type: 'reported', spoolId, queueId }),
     onProofsIssued: (queueId) => progress.notify({ type: 'dequeued', spoolId: toSpoolId(queueId), queueId }),
     async finish(job, { recipients, reports }, markers) {
+      for (const reason of new Set(recipients.map(({ why }) => why).filter(isBelowFloor)))
+        log.error(
+          { spoolId: job.spoolId, reason },
+          'quarantined a message with less protection than required',
+        );
       const keepsOriginal = isReplicated();
       await (keepsOriginal ? retainOriginal(job) : recycler.recycle(job.path));
       // An adopted message that is quarantined without a run continues from its outcomes when it is released.

@@ -59,6 +59,7 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
     else raise('amber', 'spool-nearly-full', { megabytes });
   }
   if (spool.damaged > 0) raise('red', 'mails-damaged', { count: spool.damaged });
+  if (spool.belowFloor > 0) raise('red', 'mails-below-floor', { count: spool.belowFloor });
   if (spool.undecided > 0) raise('amber', 'mails-held', { count: spool.undecided });
   if (status.undecidedKeys.count > 0) raise('amber', 'keys-undecided', status.undecidedKeys);
   if (status.cloudDoubt) {

@@ -32,7 +32,7 @@ import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { isQuarantined } from '#node/storage/queue/queue-state.ts';
-import { isDamaged, listQuarantineEntries } from '#node/storage/spool/quarantine-folder.ts';
+import { isBelowFloor, isDamaged, listQuarantineEntries } from '#node/storage/spool/quarantine-folder.ts';
 import { listCaWarnings } from '#projections/authorities.ts';
 import { listUndecidedKeys } from '#projections/pending-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -100,6 +100,7 @@ export function statusService(
           waiting: countFiles(layout.spoolReady, '.sgf'),
           held: quarantineEntries.length + quarantinedInQueue,
           damaged: quarantineEntries.filter(({ holdId }) => isDamaged(holdId)).length,
+          belowFloor: quarantineEntries.filter(({ metadata }) => isBelowFloor(metadata?.reason ?? '')).length,
           undecided:
             quarantineEntries.filter((item) => !isDamaged(item.holdId) && !item.metadata?.pdfWait).length +
             quarantinedInQueue,

@@ -51,6 +51,8 @@ export interface GatewayStatus {
     readonly held: number;
     /** Quarantined messages whose files cannot be read. */
     readonly damaged: number;
+    /** Quarantined messages that were about to leave with less protection than required. */
+    readonly belowFloor: number;
     /** Quarantined messages that wait for an operator's decision or for a key. */
     readonly undecided: number;
     readonly freeBytes: number;

@@ -89,7 +89,12 @@ async function buildOuterHeader(
     encryptTo: [recipient],
     originalRecipients: [recipient],
   };
-  const plannedMessage: PlannedMail = { ...mail, versions: new Map([[recipient, version]]), plans: [] };
+  const plannedMessage: PlannedMail = {
+    ...mail,
+    versions: new Map([[recipient, version]]),
+    plans: [],
+    floors: new Map(),
+  };
   const commands = new Set(Object.values(effectiveCommands(ruleSet.commands)).flat());
   const settings = { commands, autocrypt: null, detachKeys: false, language: 'en', files: [] } as const;
   const rewritten = await rewriteVersion(group, plannedMessage, settings, {

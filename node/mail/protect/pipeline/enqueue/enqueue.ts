@@ -5,11 +5,11 @@ import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { removeStaleQuarantineEntries } from '#node/storage/spool/quarantine-folder.ts';
 import { withBounceOptions } from '../contracts/bounce-policy.ts';
+import type { CheckedMail } from '../contracts/checked-mail.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { RecipientReport } from '../contracts/report.ts';
 import { buildBounce } from './bounce-report.ts';
 import { addLoopMarks } from './cloud-marks.ts';
-import { createEntryBuilder } from './copy-entries.ts';
 import { attachFollowUps, type EntriesByCopy } from './follow-ups.ts';
 import { NeededNotices } from './needed-notices.ts';
 import { buildNoticeEntry } from './notice-entry.ts';
@@ -29,11 +29,11 @@ export interface EnqueueResult {
 
 /** `isRetry`: an earlier attempt may have left quarantine entries that no longer apply. */
 export async function enqueueMessage(
-  message: ProtectedMail,
+  message: CheckedMail,
   isRetry: boolean,
   ports: PipelinePorts,
 ): Promise<EnqueueResult> {
-  const entries = collectEntries(message, ports);
+  const entries = collectEntries(message);
   const linked = attachFollowUps(entries);
   const queueIds = indexQueueIds(entries, linked);
   const notices = await buildNoticeEntries(message, ports);
@@ -50,12 +50,11 @@ export async function enqueueMessage(
   return { recipients, reports: toQueueIds(notices), notices, entries: queueIds };
 }
 
-function collectEntries(message: ProtectedMail, ports: PipelinePorts): EntriesByCopy {
-  const buildEntries = createEntryBuilder(message, ports);
+function collectEntries(message: CheckedMail): EntriesByCopy {
   return new Map(
     message.outgoing.map((outgoing) => [
       outgoing,
-      buildEntries(outgoing).map((entry) => ({
+      outgoing.entries.map((entry) => ({
         ...entry,
         header: withBounceOptions(entry.header, message, outgoing),
       })),

@@ -4,9 +4,10 @@
  */
 
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { ProtectedMail, QuarantinedRecipient } from '#domain/mail/stages.ts';
+import type { QuarantinedRecipient } from '#domain/mail/stages.ts';
 import type { FirstDecision } from '#domain/policy/first-decision.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import type { CheckedMail } from '../contracts/checked-mail.ts';
 import { indexRecipientResults } from '../contracts/report.ts';
 import type { RuleSetRef } from '../contracts/requests.ts';
 import type { RewrittenMail } from '../contracts/rewritten-mail.ts';
@@ -62,7 +63,7 @@ export interface Access {
 export interface Run {
   readonly positions: Positions;
   readonly rewritten: RewrittenMail;
-  readonly mail: ProtectedMail;
+  readonly mail: CheckedMail;
   readonly decisions: FirstDecisions;
   readonly ruleSetRef: (recipient: string) => RuleSetRef;
   readonly record: string | null;

@@ -8,6 +8,7 @@ import { type CopyGroup, keyOwner } from '#domain/mail/copy-groups.ts';
 import type { DecryptedMail, QuarantinedRecipient } from '#domain/mail/stages.ts';
 import { isSignMethod } from '#domain/policy/facts.ts';
 import type { FirstDecision } from '#domain/policy/first-decision.ts';
+import { decidedFloor } from '#domain/policy/planning/floor.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import { extractOnHoldParts, releasedMarker } from '#node/cluster/shadow/protocol/progress.ts';
@@ -48,9 +49,11 @@ export async function resumeRun(
   const byRecipient = new Map(outcome.recipients.map((original) => [original.plan.recipient, original]));
   const firstDecisions = new Map<string, FirstDecision>();
   for (const [address, { decision }] of byRecipient) if (decision) firstDecisions.set(address, decision);
+  // The previous gateway has checked these plans against their floors.
+  const floors = new Map(outcome.recipients.map(({ plan }) => [plan.recipient, decidedFloor(plan)]));
   const rewrite = (recipients: readonly ResumedRecipient[]): Promise<RewrittenMail> => {
     const plans = recipients.map((recipient) => ({ ...toResumedPlan(recipient), end: DELIVERED }));
-    return rewriteMessage({ ...withFirstDecisions(message, firstDecisions), plans }, context, ports);
+    return rewriteMessage({ ...withFirstDecisions(message, firstDecisions), plans, floors }, context, ports);
   };
 
   let recipients = outcome.recipients.map((original) =>

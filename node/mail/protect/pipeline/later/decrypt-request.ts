@@ -88,6 +88,7 @@ async function enqueueReply(
       header,
       versions: new Map(),
       plans: recipients.map(({ address }) => ({ recipient: address, rule, copies: [], end, reasons })),
+      floors: new Map(),
       outgoing: [],
       bounced: [],
       quarantined: quarantine ? recipients.map((recipient) => ({ recipient, ...quarantine })) : [],

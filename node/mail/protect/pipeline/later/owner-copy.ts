@@ -12,11 +12,12 @@ import { isContentField } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
 import { FROM_OUTSIDE } from '#domain/mail/author.ts';
 import { NOTICE_HEADER } from '#domain/mail/notices/notice.ts';
-import type { DecryptedMail, MessageVersion, ProtectedMail } from '#domain/mail/stages.ts';
+import type { DecryptedMail, MessageVersion } from '#domain/mail/stages.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { parseContent, withContent } from '../content/content.ts';
+import type { CheckedMail } from '../contracts/checked-mail.ts';
 import { buildNoticeMessageId, type PipelinePorts } from '../contracts/ports.ts';
-import { planMessage } from '../plan/decide.ts';
+import { planWithFloors } from '../plan/decide.ts';
 import { waitForDirectory } from '../plan/pending-lookups.ts';
 import { withRequiredContent } from '../plan/search-content.ts';
 import { protectMessage } from '../protect/protect.ts';
@@ -38,7 +39,7 @@ const KEPT_FIELDS =
   /^(?:from|sender|reply-to|to|cc|subject|date|in-reply-to|references|mime-version|importance|x-priority|sensitivity|msip_labels)$/;
 
 export type OwnerCopy = { readonly rule: string | null } & (
-  | { readonly kind: 'ready'; readonly mail: ProtectedMail }
+  | { readonly kind: 'ready'; readonly mail: CheckedMail }
   | { readonly kind: 'refused' }
   | { readonly kind: 'hold'; readonly reason: string; readonly byRule: boolean }
 );
@@ -52,9 +53,9 @@ export async function buildOwnerCopy(
 ): Promise<OwnerCopy> {
   const getRuleSet = (recipient: string) => decrypted.getPolicy(recipient).ruleSet;
   const message = await withRequiredContent(decrypted.mail, getRuleSet, ports.callMain);
-  const { plans } = await decideWithScan(
+  const { plans, floors } = await decideWithScan(
     withoutDelegates(message),
-    (scanned) => ({ plans: planMessage(scanned, getRuleSet) }),
+    (scanned) => planWithFloors(scanned, getRuleSet),
     ports,
   );
   waitForDirectory(plans, message.header.session.receivedAtMs, Date.now());
@@ -75,16 +76,14 @@ export async function buildOwnerCopy(
     header: { ...message.header, envelope: { ...message.header.envelope, sender: null } },
     versions: new Map([[owner, version]]),
     plans: [{ recipient: owner, rule, end, reasons, copies: [copy] }],
+    floors,
   };
   const rewritten = await rewriteMessage(planned, decrypted, ports);
-  const result = await protectMessage(rewritten, decrypted.facts, new Set(), ports);
+  const groups = rewritten.groups.map((group) => ({ ...group, index: FIRST_INDEX + itemIndex }));
+  const result = await protectMessage({ ...rewritten, groups }, decrypted.facts, new Set(), ports);
   const [quarantined] = result.quarantined;
   if (quarantined) return { kind: 'hold', rule, reason: quarantined.reason, byRule: false };
-  const outgoing = result.outgoing.map((outgoingCopy) => ({
-    ...outgoingCopy,
-    index: FIRST_INDEX + itemIndex,
-  }));
-  return { kind: 'ready', rule, mail: { ...result, outgoing, notices: [] } };
+  return { kind: 'ready', rule, mail: { ...result, notices: [] } };
 }
 
 function withoutDelegates(message: DecryptedMail): DecryptedMail {

@@ -4,12 +4,17 @@
  */
 
 import { parseSensitivity } from '#domain/mail/properties.ts';
-import type { ClassifiedMail, DecryptedMail, MessageVersion } from '#domain/mail/stages.ts';
+import type { ClassifiedMail, DecryptedMail, MessageVersion, PlannedMail } from '#domain/mail/stages.ts';
 import { detectProtection } from '#domain/mail/structure/protection-kind.ts';
 import { detectWholeEncryption } from '#domain/mail/structure/whole-encryption.ts';
 import type { ContentFacts } from '#domain/policy/content-facts.ts';
 import type { RecipientFacts } from '#domain/policy/facts.ts';
-import { type DecisionView, decide, type RuleSetLookup } from '#domain/policy/planning/decide.ts';
+import {
+  type DecisionView,
+  decide,
+  decideWithFloors,
+  type RuleSetLookup,
+} from '#domain/policy/planning/decide.ts';
 import {
   type DecisionRecord,
   decideAndRecord,
@@ -23,8 +28,9 @@ import { findRuleSetRef, type PolicyContext, type PolicySnapshot } from '../cont
 
 const RECORD_CHARS_MAX = 2 * 1024 * 1024; // A message with a thousand recipients needs half of this.
 
-interface DecidedMessage {
-  readonly plans: readonly RecipientPlan[];
+type Plans = Pick<PlannedMail, 'plans' | 'floors'>;
+
+interface DecidedMessage extends Plans {
   /** Null if recording is disabled. */
   readonly record: DecisionRecord | null;
 }
@@ -35,11 +41,11 @@ export function decideMessage(
   shouldRecord: boolean,
 ): DecidedMessage {
   const getRuleSet = (recipient: string): PolicySnapshot['ruleSet'] => getPolicy(recipient).ruleSet;
-  if (!shouldRecord) return { plans: planMessage(message, getRuleSet), record: null };
+  if (!shouldRecord) return { ...planWithFloors(message, getRuleSet), record: null };
   const view = buildDecisionView(message);
   const policies = new Set(view.recipients.map(({ address }) => getPolicy(address)));
   const fields = [...policies].flatMap((policy) => [...policy.fields]);
-  const { floors: _, ...decided } = decideAndRecord(getRuleSet, view, [...fields, ...facts.draftFields]);
+  const { floors, ...decided } = decideAndRecord(getRuleSet, view, [...fields, ...facts.draftFields]);
   const record = {
     spoolId: message.header.spoolId,
     atMs: Date.now(),
@@ -48,7 +54,8 @@ export function decideMessage(
     ruleBooks: view.recipients.map(({ address }) => findRuleSetRef(facts, address)),
     ...decided,
   };
-  return { plans: decided.plans, record };
+  const byRecipient = new Map(decided.plans.map(({ recipient }, i) => [recipient, floors[i]!]));
+  return { plans: decided.plans, floors: byRecipient, record };
 }
 
 /** Null if it cannot be stored: a record must never delay or fail a message. `draftFindings` is by recipient. */
@@ -74,6 +81,15 @@ export type MaybeDecrypted = ClassifiedMail & Partial<Pick<DecryptedMail, 'versi
 /** Returns one plan per envelope recipient. */
 export const planMessage = (message: MaybeDecrypted, getRuleSet: RuleSetLookup): RecipientPlan[] =>
   decide(getRuleSet, buildDecisionView(message));
+
+/** For plans that will be carried out. */
+export function planWithFloors(message: MaybeDecrypted, getRuleSet: RuleSetLookup): Plans {
+  const decisions = decideWithFloors(getRuleSet, buildDecisionView(message));
+  return {
+    plans: decisions.map(({ plan }) => plan),
+    floors: new Map(decisions.map(({ plan, floor }) => [plan.recipient, floor])),
+  };
+}
 
 export function buildDecisionView(message: MaybeDecrypted): DecisionView {
   const { header, facts, wordsGiven, recipientFacts, versions } = message;

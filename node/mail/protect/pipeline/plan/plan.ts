@@ -51,7 +51,11 @@ export async function planDelivery(
       reasons: [...plan.reasons, reason('step.conversationPresumed')],
     }));
   plans = await generateMissingKeys(plans, session.zone, ports);
-  return { mail: { ...message, plans }, notices: challenge.notices, record: decided.record };
+  return {
+    mail: { ...message, plans, floors: decided.floors },
+    notices: challenge.notices,
+    record: decided.record,
+  };
 }
 
 /**

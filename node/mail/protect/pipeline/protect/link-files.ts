@@ -6,7 +6,7 @@
 import { getFileName } from '#domain/formats/mime/attachment.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { CopyGroup } from '#domain/mail/copy-groups.ts';
-import { estimateFileBytes, findSeparableFiles, replaceFilesWithLink } from '#domain/mail/separate-files.ts';
+import { estimateFileBytes, replaceFilesWithLink } from '#domain/mail/separate-files.ts';
 import { linkedFilesText } from '#domain/partners/webmail/notices.ts';
 import { filesUsePdfPassword, getMailboxSignInMethods } from '#domain/policy/steps/sign-in.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
@@ -14,6 +14,7 @@ import { messageItemName } from '#node/partners/webmail/protocol/delivery.ts';
 import { messageLink } from '#node/partners/webmail/protocol/message-link.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { parseContentChunks, withContent } from '../content/content.ts';
+import { findLinkableFiles } from '../content/linkable-files.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { RewrittenMail } from '../contracts/rewritten-mail.ts';
 import { getOnlineLocation } from './pdf-online.ts';
@@ -36,11 +37,7 @@ export function linkFiles(
   if (!copy.linksFiles) return null;
   const target = filesUsePdfPassword(copy) ? getPdfTarget(message, group) : getAccountTarget(message, group);
   if (!target) return null;
-  // Key files stay attached, because the recipient's mail client imports them from the message.
-  const keyFileNames = new Set(
-    Object.values(message.keyFiles).flatMap((files) => files.map(({ name }) => name)),
-  );
-  const files = findSeparableFiles(entity).filter((file) => !keyFileNames.has(getFileName(file)));
+  const files = findLinkableFiles(entity, message.keyFiles);
   if (files.length === 0) return null;
   const { language, mailboxCopy, ...facts } = target;
   const text = linkedFilesText(language, {

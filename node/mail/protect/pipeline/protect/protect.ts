@@ -3,6 +3,8 @@
  *
  * Groups that sign the same bytes with the same key share a signature. If protection turns out to be impossible, for
  * example because a key was withdrawn, the message is bounced or quarantined; it is never sent unprotected.
+ *
+ * The copies pass the last check (check/) before any notice is written, so that no notice reports a copy that does not leave.
  */
 
 import { findByAddress } from '#domain/formats/address/address.ts';
@@ -10,20 +12,23 @@ import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
 import { type CloudRouting, findCloudDestination } from '#domain/mail/cloud/cloud-routes.ts';
 import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import {
+  type AddressedMail,
   type BouncedRecipient,
   type EarlierNotice,
   type MessageVersion,
   type OutgoingMail,
   type PdfWait,
   type PlannedMail,
-  type ProtectedMail,
   type QuarantinedRecipient,
   responsibleSender,
 } from '#domain/mail/stages.ts';
 import type { Method } from '#domain/policy/facts.ts';
 import { type Copy, contentEncryption } from '#domain/policy/planning/plan.ts';
 import { joinReasons, type Reason } from '#domain/policy/reasons.ts';
+import { isBelowFloor } from '#node/storage/spool/quarantine-folder.ts';
+import { checkCopies } from '../check/check-copies.ts';
 import { withoutBackscatter } from '../contracts/bounce-policy.ts';
+import type { CheckedCopy, CheckedMail } from '../contracts/checked-mail.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import { type FactsResponse, keysByAddress, type RecipientKeys } from '../contracts/requests.ts';
 import type { ProtectionResult, Protector, RewrittenMail } from '../contracts/rewritten-mail.ts';
@@ -51,11 +56,20 @@ const WAIT_TEXTS = {
 } as const;
 
 export async function protectMessage(
-  message: RewrittenMail,
+  rewritten: RewrittenMail,
   facts: FactsResponse,
   commands: ReadonlySet<string>,
   ports: PipelinePorts,
-): Promise<ProtectedMail> {
+): Promise<CheckedMail> {
+  const message = {
+    ...rewritten,
+    senderLanguage: facts.senderLanguage ?? undefined,
+    senderNotices: facts.senderNotices,
+    externalSender: facts.externalSender,
+    fromDomains: facts.fromDomains,
+    domainOwners: facts.domainOwners,
+    cloud: facts.cloud,
+  };
   const recipientKeys = keysByAddress(facts);
   const signers = {
     smime: createSmimeProtector(message, ports),
@@ -75,6 +89,11 @@ export async function protectMessage(
     evidence,
     ports,
   );
+  // Nothing else of a plan is carried out if one of its copies has failed the check.
+  const belowFloor = new Set(
+    quarantined.filter(({ reason }) => isBelowFloor(reason)).map(({ recipient }) => recipient.address),
+  );
+  const plans = message.plans.filter(({ recipient }) => !belowFloor.has(recipient));
   for (const [recipient, { response }] of message.passwords) {
     if (response.kind === 'deferred')
       quarantined.push(quarantineForPassword(message, recipient, 'PDF', response.reason));
@@ -83,7 +102,7 @@ export async function protectMessage(
     if (response.kind === 'deferred')
       quarantined.push(quarantineForPassword(message, recipient, 'mailbox', response.reason));
   }
-  for (const plan of message.plans) {
+  for (const plan of plans) {
     const recipient = findEnvelopeRecipient(message, plan.recipient);
     if (plan.end.kind === 'hold') {
       const { reason, waitsFor = [], byRule, override } = plan.end;
@@ -99,12 +118,6 @@ export async function protectMessage(
     ...message,
     outgoing,
     ...withoutBackscatter(message, { bounced, quarantined }),
-    senderLanguage: facts.senderLanguage ?? undefined,
-    senderNotices: facts.senderNotices,
-    externalSender: facts.externalSender,
-    fromDomains: facts.fromDomains,
-    domainOwners: facts.domainOwners,
-    cloud: facts.cloud,
     earlierNotices: collectEarlierNotices(message),
   };
   if (ports.resumed) return { ...result, notices: [] };
@@ -112,7 +125,7 @@ export async function protectMessage(
     ...(await buildPdfInvitations(result, message.passwords, ports)),
     ...(await buildSenderNotices(result, message, commands, facts, ports)),
     ...(await buildRuleAlerts(message, facts, ports)),
-    ...(await buildKeyMessages(message, facts, signers, ports)),
+    ...(await buildKeyMessages({ ...message, plans }, facts, signers, ports)),
   ];
   return { ...result, notices };
 }
@@ -127,20 +140,22 @@ function collectEarlierNotices({ passwords, mailboxes }: RewrittenMail): Map<str
 }
 
 interface Copies {
-  readonly outgoing: OutgoingMail[];
+  readonly outgoing: readonly CheckedCopy[];
   readonly bounced: BouncedRecipient[];
   readonly quarantined: QuarantinedRecipient[];
 }
 
 /** `blocked` maps the recipients for whom nothing may be sent to the reason. */
 async function protectCopies(
-  message: RewrittenMail,
+  message: RewrittenMail & AddressedMail,
   protectors: Readonly<Record<Exclude<Method, 'tls'>, Protector>>,
   recipientKeys: ReadonlyMap<string, RecipientKeys>,
   evidence: EvidenceCollector,
   ports: PipelinePorts,
   blocked: ReadonlyMap<string, string> = new Map(),
 ): Promise<Copies> {
+  const startOverWithout = (recipients: Iterable<readonly [string, string]>): Promise<Copies> =>
+    protectCopies(message, protectors, recipientKeys, evidence, ports, new Map([...blocked, ...recipients]));
   const outgoing: OutgoingMail[] = [];
   const bounced: BouncedRecipient[] = [];
   const quarantined: QuarantinedRecipient[] = [];
@@ -202,15 +217,7 @@ async function protectCopies(
     } else if (group.copy.protectFor !== undefined) {
       // Start over and quarantine the recipient's own copy too; otherwise the sender would get a bounce for it.
       const reason = `cannot be forwarded to ${group.copy.deliverTo} as the rule says: ${result.detail}`;
-      const newlyBlocked = group.originalRecipients.map((address) => [address, reason] as const);
-      return protectCopies(
-        message,
-        protectors,
-        recipientKeys,
-        evidence,
-        ports,
-        new Map([...blocked, ...newlyBlocked]),
-      );
+      return startOverWithout(group.originalRecipients.map((address) => [address, reason]));
     } else if (!isExtraDelegateCopy(message, group)) {
       for (const address of group.originalRecipients) {
         failedRecipients.add(address);
@@ -221,7 +228,9 @@ async function protectCopies(
       }
     }
   }
-  return { outgoing, bounced, quarantined };
+  const result = checkCopies(message, outgoing, ports);
+  if ('shortfalls' in result) return startOverWithout(result.shortfalls);
+  return { outgoing: result.checked, bounced, quarantined };
 }
 
 /** A copy that is bound to TLS is at most signed here. */
@@ -230,8 +239,18 @@ const withoutTls = (group: CopyGroup): CopyGroup =>
     ? { ...group, copy: { ...group.copy, protection: { ...group.copy.protection, encrypt: null } } }
     : group;
 
-const toOutgoing = ({ index, recipients, originalRecipients, isExtraCopy, copy }: CopyGroup) => ({
+const toOutgoing = ({
   index,
+  pass,
+  version,
+  recipients,
+  originalRecipients,
+  isExtraCopy,
+  copy,
+}: CopyGroup) => ({
+  index,
+  pass,
+  version,
   recipients,
   originalRecipients,
   copy,

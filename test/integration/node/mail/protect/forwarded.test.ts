@@ -62,7 +62,7 @@ describe('a forwarded message', () => {
     const facts = {
       recipients: [keys(bob, new X509Certificate(partners.get(bob)!.certificate).raw), keys(far, null)],
     };
-    const ports = { settings: { hostname: 'gw.example' } };
+    const ports = { settings: { hostname: 'gw.example' }, progressEntries: new Set() };
     const late = await protectMessage(
       mail as unknown as RewrittenMail,
       facts as unknown as FactsResponse,

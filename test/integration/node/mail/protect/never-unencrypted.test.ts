@@ -27,7 +27,7 @@ import type { RewrittenMail } from '#node/mail/protect/pipeline/contracts/rewrit
 import { decryptMessage } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
 import { enqueueMessage } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
-import { planMessage } from '#node/mail/protect/pipeline/plan/decide.ts';
+import { planWithFloors } from '#node/mail/protect/pipeline/plan/decide.ts';
 import { withContentFindings } from '#node/mail/protect/pipeline/plan/search-content.ts';
 import { withTlsFacts } from '#node/mail/protect/pipeline/plan/tls-facts.ts';
 import { protectMessage } from '#node/mail/protect/pipeline/protect/protect.ts';
@@ -231,7 +231,7 @@ async function queuedOf(
   const searched = await withContentFindings(opened, () => policy.ruleSet, ports.callMain);
   const planned = {
     ...searched,
-    plans: planMessage(
+    ...planWithFloors(
       await withTlsFacts(searched, { facts, getPolicy: () => policy }, ports),
       () => policy.ruleSet,
     ),

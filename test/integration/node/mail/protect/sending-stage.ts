@@ -30,7 +30,7 @@ import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.
 import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { decryptMessage } from '#node/mail/protect/pipeline/decrypt/decrypt.ts';
 import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
-import { planMessage } from '#node/mail/protect/pipeline/plan/decide.ts';
+import { planWithFloors } from '#node/mail/protect/pipeline/plan/decide.ts';
 import { protectMessage } from '#node/mail/protect/pipeline/protect/protect.ts';
 import { rewriteGroups } from '#node/mail/protect/pipeline/rewrite/rewrite.ts';
 import { createRequestHandler } from '#node/mail/protect/requests/request-handlers.ts';
@@ -148,7 +148,7 @@ export async function sendingStage(): Promise<SendingStage> {
     upstreamGatewayListeners: ['scanned'],
   };
   const pdfKeys = createPdfKeysClient(gateway.layout);
-  const ports = { settings, callMain, keys, pdfKeys } as unknown as PipelinePorts;
+  const ports = { settings, callMain, keys, pdfKeys, progressEntries: new Set() } as unknown as PipelinePorts;
   let mails = 0;
 
   return {
@@ -184,7 +184,7 @@ export async function sendingStage(): Promise<SendingStage> {
         pdfKeys,
       );
       const opened = await decryptMessage(mail, facts, () => published.book, ports);
-      const planned = { ...opened, plans: planMessage(opened, () => policy.ruleSet) };
+      const planned = { ...opened, ...planWithFloors(opened, () => policy.ruleSet) };
       const commands = new Set(Object.values(effectiveCommands(published.book.commands)).flat());
       const { autocrypt = true, detachKeys = false, unpackWinmail } = published.book;
       const stampPolicy = {

@@ -43,6 +43,7 @@ export const healthy: GatewayStatus = {
     waiting: 2,
     held: 0,
     damaged: 0,
+    belowFloor: 0,
     undecided: 0,
     freeBytes: 48 * 1024 ** 3,
     freeBytesMin: 64 * 1024 ** 2,

@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { concatChunks } from '#domain/formats/mime/text.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { detectStripping } from '#domain/mail/stripped-message.ts';
 import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { subjectTopicKey } from '#domain/mail/thread-keys.ts';
 import { OVERRIDES } from '#domain/policy/overrides.ts';
@@ -99,12 +100,16 @@ async function send(ruleSet: RuleSet, { sender, text }: Sample, options: Options
     encryptTo: [to],
     originalRecipients: [to],
   };
-  const { octets } = await rewriteVersion(
+  const { octets, entity } = await rewriteVersion(
     group,
-    { ...mail, versions: new Map([[to, version]]), plans },
+    { ...mail, versions: new Map([[to, version]]), plans, floors: new Map() },
     { commands: new Set(['[secure]']), autocrypt: null, detachKeys: false, language: 'en', files: [] },
     { callMain, keys: { mac: () => assert.fail('no status') } },
   );
+  // The last check must recognise every stripped message, or it would quarantine it.
+  const { stripping } = copy.protection;
+  if (stripping)
+    assert.ok([stripping, 'all'].includes(detectStripping(mail.automatic!, octets, entity) ?? ''));
   const sent = Buffer.from(concatChunks(octets.chunks())).toString().replaceAll('=\r\n', '');
   return { end, trace, method: copy.protection.encrypt ?? copy.protection.sign, original, sent };
 }

@@ -12,6 +12,7 @@ import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import type { PipelinePorts } from '#node/mail/protect/pipeline/contracts/ports.ts';
+import { createEntryBuilder } from '#node/mail/protect/pipeline/enqueue/copy-entries.ts';
 import { enqueueMessage } from '#node/mail/protect/pipeline/enqueue/enqueue.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import type { QueueCopy } from '#node/storage/queue/queue-writer.ts';
@@ -41,6 +42,13 @@ function gateway() {
     progressEntries: new Set<string>(),
   } as unknown as PipelinePorts;
   return { folder, ports };
+}
+
+/** Skips the last check, which has tests of its own. */
+function enqueue(message: ProtectedMail, isRetry: boolean, ports: PipelinePorts) {
+  const buildEntries = createEntryBuilder(message, ports);
+  const outgoing = message.outgoing.map((copy) => ({ ...copy, entries: buildEntries(copy) }));
+  return enqueueMessage({ ...message, outgoing }, isRetry, ports);
 }
 
 const rcpt = (name: string) => ({ address: `${name}@o.example` });
@@ -98,7 +106,7 @@ describe('an additional copy', () => {
       recipients: copy.recipients.map((r) => ({ ...r, notify: ['SUCCESS', 'FAILURE'] as const })),
       ...(i === 1 && { isExtraCopy: true as const }),
     }));
-    await enqueueMessage({ ...whole, outgoing }, false, { ...ports, queue } as unknown as PipelinePorts);
+    await enqueue({ ...whole, outgoing }, false, { ...ports, queue } as unknown as PipelinePorts);
     const asked = headers.map(({ kind, envelope }) => [kind, envelope.recipients[0]?.notify]);
     assert.deepEqual(asked, [
       ['mail', ['SUCCESS', 'FAILURE']],
@@ -116,7 +124,7 @@ describe('the copy of a portal reply', () => {
     const facts = { ...whole.facts, zone: 'outside' } as const;
     const portalCopy = { sender: 'a@x.example', recipient: 'b@o.example', writer: 'a@x.example' };
     for (const header of [{ ...whole.header, portalCopy }, whole.header])
-      await enqueueMessage({ ...whole, facts, header }, false, {
+      await enqueue({ ...whole, facts, header }, false, {
         ...ports,
         queue,
       } as unknown as PipelinePorts);
@@ -142,7 +150,7 @@ describe('recipients who share a queue entry', () => {
       reasons: [],
       end: {},
     }));
-    const { recipients } = await enqueueMessage(
+    const { recipients } = await enqueue(
       { ...whole, outgoing: [shared], plans } as unknown as ProtectedMail,
       false,
       gateway().ports,
@@ -159,7 +167,7 @@ describe('a message that is quarantined for some recipients', () => {
     const { folder, ports } = gateway();
     mkdirSync(dirname(folder.layout.spoolQuarantine), { recursive: true });
     writeFileSync(folder.layout.spoolQuarantine, 'in the way');
-    await assert.rejects(enqueueMessage(mail({ leave: ['b'], hold: [['c', 'x']] }), false, ports));
+    await assert.rejects(enqueue(mail({ leave: ['b'], hold: [['c', 'x']] }), false, ports));
     assert.deepEqual(folder.queued(), []);
   });
 
@@ -170,7 +178,7 @@ describe('a message that is quarantined for some recipients', () => {
       ['c', 'no key'],
       ['d', 'by rule'],
     ];
-    for (let run = 0; run < 2; run++) await enqueueMessage(mail({ hold }), false, ports);
+    for (let run = 0; run < 2; run++) await enqueue(mail({ hold }), false, ports);
     const { spoolQuarantine } = folder.layout;
     const files = readdirSync(spoolQuarantine).filter((name) => name.endsWith('.sgf'));
     const recipients = files.map((name) => {
@@ -187,7 +195,7 @@ describe('a retried message', () => {
     const { folder, ports } = gateway();
     const { spoolQuarantine } = folder.layout;
     const holds = (): number => readdirSync(spoolQuarantine).filter((name) => name.endsWith('.sgf')).length;
-    await enqueueMessage(mail({ hold: [['z', 'of an earlier part']] }), false, ports);
+    await enqueue(mail({ hold: [['z', 'of an earlier part']] }), false, ports);
     const full = { write: () => Promise.reject(new Error('the queue is full')) };
     const first = mail({
       leave: ['b'],
@@ -196,9 +204,9 @@ describe('a retried message', () => {
         ['d', 'by rule'],
       ],
     });
-    await assert.rejects(enqueueMessage(first, false, { ...ports, queue: full } as unknown as PipelinePorts));
+    await assert.rejects(enqueue(first, false, { ...ports, queue: full } as unknown as PipelinePorts));
     assert.equal(holds(), 3);
-    await enqueueMessage(mail({ leave: ['b', 'c'], hold: [['d', 'by rule']] }), true, ports);
+    await enqueue(mail({ leave: ['b', 'c'], hold: [['d', 'by rule']] }), true, ports);
     assert.equal(holds(), 2);
     assert.equal(folder.queued().length, 2);
   });
@@ -207,10 +215,10 @@ describe('a retried message', () => {
 describe('a bounced message', () => {
   it('is reported for all recipients if its second run bounces more of them', async () => {
     const { folder, ports } = gateway();
-    await enqueueMessage(mail({ back: ['b'] }), false, ports);
-    await enqueueMessage(mail({ back: ['b'] }), false, ports);
+    await enqueue(mail({ back: ['b'] }), false, ports);
+    await enqueue(mail({ back: ['b'] }), false, ports);
     assert.equal(folder.queued().length, 1);
-    await enqueueMessage(mail({ back: ['b', 'c'] }), false, ports);
+    await enqueue(mail({ back: ['b', 'c'] }), false, ports);
     assert.equal(folder.queued().length, 2);
   });
 });
@@ -232,10 +240,10 @@ describe('a message whose attachments go to webmail', () => {
     const ports = { ...gateway().ports, keys: { mac: async () => new Uint8Array(32) } as never };
     const written: OutgoingCopy[] = [];
     const queue = { write: async (copies: readonly OutgoingCopy[]) => void written.push(...copies) };
-    await enqueueMessage(split(), false, { ...ports, queue });
+    await enqueue(split(), false, { ...ports, queue });
     const again = new Set(left(written));
     written.length = 0;
-    await enqueueMessage(split(), true, { ...ports, queue, progressEntries: again });
+    await enqueue(split(), true, { ...ports, queue, progressEntries: again });
     return written;
   };
 
