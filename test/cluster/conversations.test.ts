@@ -1,14 +1,17 @@
 /** A protected conversation outlives the gateway on which it began. Uses real gateways and a real etcd. */
 
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { it } from 'node:test';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { ruleSetTemplate } from '#domain/policy/templates/rule-set-templates.ts';
+import { generateAgeKey } from '#node/admin/backup/format/age-file.ts';
 import { conversationCatchUpAlerts } from '#node/admin/features/policy/rules/conversation-alerts.ts';
 import { catchingUpFlagPath, searchFiles, takeoverFlagPath } from '#node/storage/conversations/mark-files.ts';
 import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
-import { addDomain, ScratchCluster } from '#test/support/cluster/run-cluster.ts';
+import { stopEtcdMembers } from '#test/support/cluster/process-watchdog.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { childrenOf } from '#test/support/fault/process-tree.ts';
 import { opensslPartner } from '#test/support/gateway/openssl.ts';
 import { pdfStage } from '#test/support/gateway/pdf-stage.ts';
@@ -164,4 +167,63 @@ it('defers a follow-up until the undecided messages of a failed gateway have bee
   await pair.eventually(areSent, 'not sent');
   assert.match(pair.mails(colleague)[0]!.text, /application\/pdf/);
   assert.ok(readableText(pair.mails(friend)[0]!).includes(lunch.secret));
+});
+
+it('keeps subjects hidden after their gateway has been removed, and after a restore', async (t) => {
+  const pair = await handoverPair();
+  t.after(() => pair.remove());
+  const { cluster } = pair;
+  const [first, second] = cluster.gateways as [Gateway, Gateway];
+  const sealgate = (...words: string[]) => succeeds(cli(first.settingsFile, ...words));
+  const encrypt = { do: 'encrypt', methods: ['pdf'], otherwise: 'back-to-sender', headers: 'hidden' };
+  const when = { all: [{ direction: 'outgoing' }, { command: 'secure' }] };
+  const template = await pair.template('where-possible');
+  await pair.publish({
+    ...template,
+    rules: [{ name: 'Hide', when, passes: [{ actions: [encrypt] }] }, ...template.rules],
+  });
+  await pair.synchronise();
+  const subjects = ['Jane Wombat HIV clinic', 'Biopsy'];
+  for (const subject of subjects) await pair.send(second, [PATIENT], { subject: `[secure] ${subject}` });
+  await pair.eventually(() => pair.mails(PATIENT).length === subjects.length, 'not sent');
+
+  async function leaves(subject: string): Promise<string> {
+    const to = 'lab@client.example';
+    const { messageId } = await pair.send(first, [to], { subject });
+    const find = () => pair.mails(to).find(({ text }) => text.includes(messageId));
+    await pair.eventually(() => find() !== undefined, `"${subject}" was not sent`);
+    return readableText(find()!);
+  }
+  async function assertHidden(): Promise<void> {
+    for (const subject of subjects) assert.doesNotMatch(await leaves(`About ${subject}`), /Wombat|Biopsy/);
+    assert.match(await leaves('About lunch'), /About lunch/);
+  }
+  await sealgate('cluster', 'remove', 'gw-2', '--reason', 'test');
+  await cluster.alone(first);
+  await assertHidden();
+
+  const target = join(cluster.folder, 'backups');
+  const keyFile = join(cluster.folder, 'backup.key');
+  const { privateKey, publicKey } = await generateAgeKey();
+  mkdirSync(target);
+  writeFileSync(keyFile, privateKey);
+  await sealgate(
+    'backup',
+    'set',
+    '--keys',
+    publicKey,
+    '--to',
+    target,
+    '--every-hours',
+    '0',
+    '--reason',
+    'test',
+  );
+  await sealgate('backup', 'now', '--reason', 'test');
+  await first.stop();
+  await stopEtcdMembers(first.layout);
+  rmSync(first.layout.root, { recursive: true });
+  await sealgate('restore', target, '--key', keyFile);
+  await first.start();
+  await assertHidden();
 });

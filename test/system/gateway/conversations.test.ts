@@ -187,6 +187,81 @@ it('keeps the subject hidden after a match of the content', async () => {
   assert.doesNotMatch(reply.text, /Biopsy/);
 });
 
+const HEALTH_DATA = 'NHS number 943 476 5919';
+const RECALL_FIELD = 'X-CallingTelephoneNumber: IPM.Note';
+
+async function assertHidden(subject: string, to: string, fields: string[] = []): Promise<void> {
+  const { text, isEncrypted } = await send(fields, { subject, to });
+  assert.ok(isEncrypted, subject);
+  assert.doesNotMatch(text, /Wombat|Quokka|Numbat/i, subject);
+}
+
+it('hides a hidden subject in any later message, even in one that follows at once', async () => {
+  const subject = 'Jane Wombat HIV clinic';
+  const body = `{\\rtf1 ${'Nothing of note in this line.\r\n'.repeat(3000)}${HEALTH_DATA}}`;
+  await stage.send({
+    to: [PATIENT],
+    subject,
+    headers: 'Content-Type: application/rtf; name=a.rtf\r\n',
+    body,
+  });
+  await assertHidden(`A note on "${subject}" for you`, 'lab@client.example');
+  await assertHidden(`Recall: ${subject}`, PATIENT, [RECALL_FIELD, `Thread-Topic: ${subject}`]);
+  const dryRun = ['--sender', 'bob@example.org', '--recipient', PATIENT, '--subject', `Seen ${subject}`];
+  assert.match(await sealgate('policy', 'explain', ...dryRun), /encrypted PDF/);
+  assert.equal((await send([], { subject: 'Jane Wombat is retiring' })).isEncrypted, false);
+});
+
+it('does not show a hidden subject in a receipt, or in the bounce of a redirected message', async () => {
+  const subject = 'Subject: Seen Jane Wombat HIV clinic';
+  const automatic = `From: ${alice}\r\nMessage-ID: <seen@example.org>\r\nAuto-Submitted: auto-replied\r\n${subject}\r\n\r\n.\r\n`;
+  await submit(stage.gateway.insidePort, { from: '', to: [PATIENT], mail: automatic });
+  assert.doesNotMatch((await stage.carrierFor(PATIENT, '<seen@example.org>')).text, /Wombat/);
+  const from = 'outsider@client.example';
+  const mail = `Resent-From: ${alice}\r\nFrom: ${from}\r\n${subject}\r\n\r\n.\r\n`;
+  await submit(stage.gateway.insidePort, { from, to: ['nurse@private.example'], mail });
+  assert.doesNotMatch((await stage.gateway.arrival(from)).text, /Wombat/);
+});
+
+it('bounds a short hidden subject, and does not spread it through its matches', async () => {
+  const isEncryptedForBob = async (subject: string, to: string): Promise<boolean> => {
+    const id = `<${randomUUID()}@example.org>`;
+    const mail = `From: bob@example.org\r\nSubject: ${subject}\r\nMessage-ID: ${id}\r\n\r\n${SECRET}\r\n`;
+    await submit(stage.gateway.insidePort, { from: 'bob@example.org', to: [to], mail });
+    return !(await stage.carrierFor(to, id)).text.includes(SECRET);
+  };
+  await send([], { subject: 'Quokka', body: HEALTH_DATA });
+  const later = 'Greetings from the Quokka sanctuary';
+  await assertHidden(later, 'friend@client.example');
+  assert.ok(await isEncryptedForBob('Quokka', PATIENT));
+  for (const subject of ['Quokka', later, `Re: ${later}`])
+    assert.equal(await isEncryptedForBob(subject, 'friend@client.example'), false, subject);
+});
+
+it('keeps subjects hidden after their recipient has been erased', async () => {
+  const address = 'erased@client.example';
+  for (const subject of ['Mia Numbat heart surgery', 'Numbat'])
+    await send([], { subject, body: HEALTH_DATA, to: address });
+  await stage.gateway.admin.mutate('erasure.erase', { address, confirm: address, reason: 'test' });
+  await assertHidden('About Mia Numbat heart surgery', 'lab@client.example');
+  await assertHidden('About Numbat', 'lab@client.example');
+});
+
+it("removes a webmail message with a hidden subject by Outlook's recall", async (t) => {
+  t.after(() => publish(TEMPLATE));
+  const actions = [{ do: 'encrypt', methods: ['webmail'], otherwise: 'hold', headers: 'hidden' }];
+  const rule = { name: 'Webmail', when: { subjectContains: 'Confidential' }, passes: [{ actions }] };
+  await publish({ ...TEMPLATE, rules: [rule as never, ...TEMPLATE.rules] });
+  const to = 'recalled@client.example';
+  const subject = 'Confidential: Eva Bilby scan';
+  await stage.send({ to: [to], subject });
+  await stage.gateway.arrival(to);
+  await stage.send({ to: [to], subject: `Recall: ${subject}`, headers: `${RECALL_FIELD}\r\n` });
+  await stage.gateway.arrival(alice, ({ text }) => /^Subject: Recalled/m.test(text));
+  for (const { recipients, text } of stage.gateway.delivered)
+    if (recipients.includes(to)) assert.doesNotMatch(text, /Bilby/);
+});
+
 it('withholds the text of an automatic reply, which may quote the original', async () => {
   const id = '<away@example.org>';
   const mail = `From: ${alice}\r\nMessage-ID: ${id}\r\nAuto-Submitted: auto-replied\r\nIn-Reply-To: ${secureId}\r\n\r\n${SECRET}\r\n`;
