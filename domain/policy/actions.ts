@@ -1,7 +1,7 @@
 /**
  * Rule actions and the passes that contain them. A pass is a list of actions that produces one copy of the message. Together
  * with `rule-set.ts`, this defines the storage format of a published rule set and the rule language (docs/reference/rule-actions.md).
- * `plan.ts` determines the effect of each action.
+ * `planning/plan-pass.ts` determines the effect of each action.
  */
 
 import { z } from 'zod';
@@ -259,7 +259,7 @@ export function toHeaderEdits(action: Action): HeaderEdit[] {
     case 'backToSender':
     case 'forward':
     case 'route':
-      return []; // See plan.ts.
+      return []; // See plan-pass.ts.
     case 'scan':
       return []; // See plan-scan.ts.
     case 'proof':

@@ -6,7 +6,7 @@
  *
  * - A rule says so. The first rule that matches applies (plan-rule.ts), or the safest if that is uncertain
  *   (plan-uncertain.ts). Commands, keywords and conversations can only make the result stricter (variants.ts).
- * - Its floor demands it (floor.ts): the Encrypt button, a reply to a portal message, a subject that was hidden, an earlier
+ * - Its floor demands it (floor.ts): the Encrypt button, a protected conversation, a subject that was hidden, an earlier
  *   decision or TLS binding, or a key whose lookup failed.
  */
 
@@ -16,7 +16,7 @@ import type { CompiledRuleSet } from '../rules/compile.ts';
 import { portalCopyScan } from '../rules/scan-coverage.ts';
 import type { PlanContext } from './context.ts';
 import { allFailedLookups, withKeysAssumed } from './failed-lookups.ts';
-import { decidedFloor, type Floor, findShortfall, requiredProtection } from './floor.ts';
+import { decidedFloor, type Floor, findShortfall, isInConversation, requiredProtection } from './floor.ts';
 import { withMonitorReasons } from './monitor-rules.ts';
 import { type Copy, type RecipientPlan, UNPROTECTED } from './plan.ts';
 import { withContentFindings } from './plan-content.ts';
@@ -32,6 +32,7 @@ import { planKeys } from './plan-keys.ts';
 import { planProof } from './plan-proof.ts';
 import { planScan } from './plan-scan.ts';
 import { planTlsFallback } from './plan-tls-fallback.ts';
+import { planByRules } from './plan-uncertain.ts';
 import { raiseToFloor } from './raise-to-floor.ts';
 import { effectiveFacts } from './variants.ts';
 
@@ -109,7 +110,8 @@ function decideProtection(context: PlanContext, withKeys?: RecipientPlan): Decis
   const floorIfNew = requiredProtection(asNewMessage(context));
   const firstContext = firstRuleContext(context);
   const firstRule = firstContext && planCopies(firstContext, floorIfNew);
-  const floor = requiredProtection(context, { firstRule, withKeys });
+  const inConversation = isInConversation(context) ? planByRules(context) : undefined;
+  const floor = requiredProtection(context, { inConversation, firstRule, withKeys });
 
   let plan = planCopies(context, floorIfNew);
   plan = keepFirstDecision(plan, firstRule, context, floor);

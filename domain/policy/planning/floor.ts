@@ -13,7 +13,14 @@ import type { PlanContext } from './context.ts';
 import { dependsOnKey, listFailedLookups } from './failed-lookups.ts';
 import { requiredCopies } from './first-decision-copies.ts';
 import { type Copy, contentEncryption, type RecipientPlan } from './plan.ts';
-import { isStopped, type Minimum, meetsMinimum, minimumsOf, PROTECTION_LEVEL } from './protection-order.ts';
+import {
+  isStopped,
+  type Minimum,
+  meetsMinimum,
+  minimumsOf,
+  PROTECTION_LEVEL,
+  planLevel,
+} from './protection-order.ts';
 
 export type FloorSource =
   | 'rule'
@@ -38,6 +45,8 @@ export type Floor = readonly Requirement[];
 
 /** The plans of other variants of the decision, for the requirements that are measured by them. */
 export interface ReferencePlans {
+  /** By the rules alone, if the message belongs to a protected conversation. */
+  readonly inConversation?: RecipientPlan;
   /** By the rule of the first decision, if the message is decided again. */
   readonly firstRule?: RecipientPlan;
   /** As if every failed lookup had succeeded. */
@@ -52,7 +61,7 @@ const NOT_DELIVERED: Minimum = { level: PROTECTION_LEVEL.notDelivered };
 export const requiredProtection = (context: PlanContext, references: ReferencePlans = {}): Floor => [
   ...requiredByButton(context),
   ...requiredByPortalReply(context),
-  ...requiredByConversation(context),
+  ...requiredByConversation(context, references),
   ...requiredByHiddenSubject(context),
   ...requiredByDecryption(context),
   ...requiredByTlsBinding(context),
@@ -100,12 +109,14 @@ function requiredByPortalReply(context: PlanContext): Floor {
 }
 
 /** The rules decide whether any other reply is encrypted. If it is, its subject stays hidden as before. */
-function requiredByConversation(context: PlanContext): Floor {
-  const { ruleSet, mail } = context;
-  const isProtected =
-    mail.conversation === 'portal' ||
-    (mail.conversation === 'encrypted' && ruleSet.testsConversation && !hasConversationOverride(context));
-  return isProtected && mail.wasSubjectHidden ? [requireHiddenSubject('conversation')] : [];
+function requiredByConversation(context: PlanContext, { inConversation }: ReferencePlans): Floor {
+  const { mail } = context;
+  if (!isInConversation(context) || (mail.conversation === 'encrypted' && hasConversationOverride(context)))
+    return [];
+  const floor = mail.wasSubjectHidden ? [requireHiddenSubject('conversation')] : [];
+  if (!inConversation || planLevel(inConversation) === PROTECTION_LEVEL.unencrypted) return floor;
+  const appliesTo = ({ deliverTo }: Copy): boolean => deliverTo === inConversation.recipient;
+  return [...floor, { source: 'conversation', minimum: UNREADABLE, appliesTo }];
 }
 
 function requiredByHiddenSubject(context: PlanContext): Floor {
@@ -175,6 +186,10 @@ function requiredByFailedLookup(context: PlanContext, { withKeys }: ReferencePla
     { source: 'failed-lookup', minimum: UNREADABLE, appliesTo: (copy) => dependsOnKey(copy, withKeys) },
   ];
 }
+
+/** Whether the message belongs to a protected conversation that can change its plan. */
+export const isInConversation = ({ ruleSet, mail }: PlanContext): boolean =>
+  mail.conversation === 'portal' || (mail.conversation === 'encrypted' && ruleSet.testsConversation);
 
 export const hasConversationOverride = ({ ruleSet, mail }: PlanContext): boolean =>
   ruleSet.source.conversationOverride !== undefined && mail.commands.has(ruleSet.source.conversationOverride);

@@ -8,7 +8,7 @@ import { SECURE } from '../commands/subject-commands.ts';
 import { getDirection, type MailFacts } from '../facts.ts';
 import { reason } from '../reasons.ts';
 import type { PlanContext } from './context.ts';
-import { hasConversationOverride } from './floor.ts';
+import { hasConversationOverride, isInConversation } from './floor.ts';
 import { type RecipientPlan, withReasons } from './plan.ts';
 import { planByRules } from './plan-uncertain.ts';
 import { isAsStrict, PROTECTION_LEVEL, planLevel } from './protection-order.ts';
@@ -60,8 +60,7 @@ const INFERRED_KEYWORDS: Influence = {
 };
 
 const CONVERSATION: Influence = {
-  isPresent: ({ ruleSet, mail }) =>
-    mail.conversation === 'portal' || (mail.conversation === 'encrypted' && ruleSet.testsConversation),
+  isPresent: isInConversation,
   omit: (mail) => ({ ...mail, conversation: undefined }),
   choose(plan, planWithout, context) {
     const ordinary = planWithout();

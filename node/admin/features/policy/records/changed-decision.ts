@@ -3,7 +3,7 @@
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { needsScan } from '#domain/policy/planning/plan-scan.ts';
-import { PROTECTION_LEVEL, protectionLevel } from '#domain/policy/planning/protection-order.ts';
+import { isEncrypted, PROTECTION_LEVEL, protectionLevel } from '#domain/policy/planning/protection-order.ts';
 import { serialiseFacts } from '#domain/policy/recorded-facts.ts';
 import { describePlan, type PlanResult } from '#node/admin/features/policy/rules/result-text.ts';
 
@@ -67,6 +67,9 @@ export function compareDecisions(
 const losesScan = (before: RecipientPlan, after: RecipientPlan): boolean =>
   before.asks?.scan !== undefined && after.copies.length > 0 && !needsScan(after);
 
+const isReadable = ({ protection }: Copy): boolean =>
+  protectionLevel(protection) === PROTECTION_LEVEL.unencrypted;
+
 function findLosses(before: RecipientPlan, after: RecipientPlan, mail: MailFacts, effect: Effect): Loss[] {
   /** Compares the copies for each address. A new copy, such as one for an archive, loses nothing. */
   const dropsProtection = (has: (copy: Copy) => boolean, lacks: (copy: Copy) => boolean): boolean =>
@@ -75,15 +78,11 @@ function findLosses(before: RecipientPlan, after: RecipientPlan, mail: MailFacts
         lacks(copy) &&
         before.copies.some((previous) => previous.deliverTo === copy.deliverTo && has(previous)),
     );
-  const isEncrypted = ({ protection }: Copy): boolean => protection.encrypt !== null;
+  const hasEncryption = ({ protection }: Copy): boolean => isEncrypted(protection);
   const isSigned = ({ protection }: Copy): boolean => protection.sign !== null;
   const losesEncryption =
-    (effect === 'in-clear' && before.copies.some(isEncrypted)) ||
-    dropsProtection(
-      isEncrypted,
-      (copy) =>
-        !isEncrypted(copy) && copy.protection.stripping !== 'all' && (!mail.isEncrypted || copy.decrypt),
-    ) ||
+    (effect === 'in-clear' && before.copies.some(hasEncryption)) ||
+    dropsProtection(hasEncryption, (copy) => isReadable(copy) && (!mail.isEncrypted || copy.decrypt)) ||
     dropsProtection(
       ({ protection }) => protectionLevel(protection) > PROTECTION_LEVEL.verifiedTls,
       ({ protection }) => protectionLevel(protection) === PROTECTION_LEVEL.verifiedTls,
@@ -126,10 +125,7 @@ function classifyEffect(
   const leavesUnencrypted = (plan: RecipientPlan): boolean =>
     !mail.isEncrypted &&
     plan.copies.some(
-      ({ deliverTo, protection }) =>
-        protection.encrypt === null &&
-        protection.stripping !== 'all' &&
-        !isInternalAddress(deliverTo, mail, recipient, otherRecipients),
+      (copy) => isReadable(copy) && !isInternalAddress(copy.deliverTo, mail, recipient, otherRecipients),
     );
   const newlyEndsWith = (kind: RecipientPlan['end']['kind']): boolean =>
     after.end.kind === kind && before.end.kind !== kind;

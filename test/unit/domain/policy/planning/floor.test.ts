@@ -1,0 +1,266 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
+import { OVERRIDES } from '#domain/policy/overrides.ts';
+import { decideWithFloors } from '#domain/policy/planning/decide.ts';
+import { decidedFloor, findShortfall, requiredProtection } from '#domain/policy/planning/floor.ts';
+import { type Copy, UNPROTECTED } from '#domain/policy/planning/plan.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
+import { compileRules, mail, partner, planRecipient } from '../facts.ts';
+
+const BOB = partner.address;
+const VAULT = 'archive@vault.example';
+const COLLEAGUE = 'carl@example.org';
+
+const rule = (name: string, when: object, ...actions: object[]) => ({ name, when, passes: [{ actions }] });
+const encrypt = (methods: string[], more = {}) => ({
+  do: 'encrypt',
+  methods,
+  otherwise: 'back-to-sender',
+  ...more,
+});
+const RELAY = rule('relay', { always: true }, { do: 'nothing' });
+const CONVERSATION = rule('conversation', { protectedConversation: true }, encrypt(['smime', 'webmail']));
+const WITH_OVERRIDE = { commands: { plain: 'plain' }, conversationOverride: 'plain' };
+
+const copy = (protection = {}, more = {}): Copy => ({
+  deliverTo: BOB,
+  untouched: false,
+  decrypt: false,
+  verify: null,
+  protection: { ...UNPROTECTED, ...protection },
+  headerEdits: [],
+  ...more,
+});
+const PLAIN = copy();
+const BY_TLS = copy({ encrypt: 'tls' });
+const ENCRYPTED = copy({ encrypt: 'smime' });
+const HIDDEN = copy({ encrypt: 'smime', headers: 'hidden' });
+const redirectedTo = (address: string, more = {}) =>
+  copy({}, { deliverTo: address, protectFor: address, ...more });
+const delivered = (copies: Copy[]) => ({ recipient: BOB, copies, end: { kind: 'delivered' } as const });
+
+interface Situation {
+  mail?: Partial<MailFacts>;
+  recipient?: Partial<RecipientFacts>;
+  overrides?: string[];
+  withKeys?: Copy[];
+}
+
+/** The source of the floor that the copies fall below, if any. */
+function violated(situation: Situation, ...copies: Copy[]) {
+  const context = {
+    ruleSet: compileRules([CONVERSATION, RELAY], WITH_OVERRIDE),
+    mail: { ...mail, ...situation.mail },
+    recipient: { ...partner, ...situation.recipient },
+    overrides: situation.overrides ?? [],
+  };
+  const withKeys = situation.withKeys && { ...delivered(situation.withKeys), rule: null, reasons: [] };
+  return findShortfall(requiredProtection(context, { withKeys }), delivered(copies))?.source;
+}
+
+const demand = (more = {}) => ({ isCommand: true, exceptions: new Set(), addedByServer: new Set(), ...more });
+const firstDecision = (more = {}) => ({
+  rule: 'first',
+  passes: [],
+  encrypted: [{ encrypt: 'smime', headers: 'copied' }],
+  ...more,
+});
+const lookup = (more = {}) => [{ failure: 'key-lookup-failed', methods: ['smime'], why: 'timeout', ...more }];
+
+const SOURCES = [
+  ['button', { mail: { encryptionDemand: demand() } }],
+  ['conversation', { mail: { conversation: 'portal' } }],
+  ['conversation', { mail: { isVisitorReply: true } }],
+  ['hidden-subject', { mail: { repeatsHiddenSubject: true } }],
+  ['tls-binding', { recipient: { tlsFailure: 'certificate expired' } }],
+  ['tls-binding', { recipient: { wasBoundToTls: true } }],
+  ['first-decision', { recipient: { firstDecision: firstDecision() } }],
+  ['failed-lookup', { recipient: { failedLookups: lookup() }, withKeys: [ENCRYPTED] }],
+];
+
+describe('the floor', () => {
+  it('is empty for an ordinary message', () => {
+    assert.equal(violated({}, PLAIN, redirectedTo(VAULT)), undefined);
+  });
+
+  for (const [source, situation] of SOURCES) {
+    it(`of ${Object.keys(situation.mail ?? situation.recipient)} rejects an unencrypted copy, also a redirected one`, () => {
+      assert.equal(violated(situation, PLAIN), source);
+      assert.equal(violated(situation, HIDDEN, PLAIN), source);
+      assert.equal(violated(situation, copy({ stripping: 'quotes' })), source);
+      assert.equal(violated(situation, redirectedTo(VAULT)), source);
+      assert.equal(violated(situation, HIDDEN), undefined);
+      assert.equal(violated(situation, copy({ stripping: 'all' })), undefined);
+    });
+  }
+
+  it('leaves an archive copy to the rule', () => {
+    const archived = copy({}, { deliverTo: VAULT });
+    for (const [source, situation] of SOURCES) {
+      const withKeys = situation.withKeys && [archived, ...situation.withKeys];
+      assert.equal(violated({ ...situation, withKeys }, archived, HIDDEN), undefined, source);
+    }
+  });
+
+  it('does not take a remaining archive copy for the copy that the recipient already has', () => {
+    const recipient = { wasBoundToTls: true, firstDecision: firstDecision({ served: [BOB] }) };
+    const facts = { encryptionDemand: demand(), conversation: 'portal' };
+    assert.equal(violated({ mail: facts, recipient }, redirectedTo(VAULT)), undefined);
+  });
+
+  it('allows a redirection to a colleague, and a journal copy for an address that the mail server added', () => {
+    const facts = { encryptionDemand: demand(), conversation: 'portal', repeatsHiddenSubject: true };
+    assert.equal(violated({ mail: facts }, redirectedTo(COLLEAGUE)), undefined);
+    const journal = copy({}, { isJournal: true });
+    assert.equal(violated({ mail: facts }, journal), 'button');
+    const encryptionDemand = demand({ addedByServer: new Set([BOB]) });
+    assert.equal(violated({ mail: { ...facts, encryptionDemand } }, journal), undefined);
+  });
+
+  it('follows the rules for a protected conversation, unless the sender overrides them', () => {
+    const ruleSet = compileRules([CONVERSATION, RELAY], WITH_OVERRIDE);
+    const violatedBy = (facts: Partial<MailFacts>) => {
+      const reply = { ...mail, conversation: 'encrypted', ...facts };
+      const view = { mail: reply, recipients: [partner], past: [], isPortalCopy: false, wordsGiven: [] };
+      return findShortfall(decideWithFloors(() => ruleSet, view)[0].floor, delivered([PLAIN]))?.source;
+    };
+    assert.equal(violatedBy({}), 'conversation');
+    assert.equal(violatedBy({ commands: new Set(['plain']) }), undefined);
+  });
+
+  it('rejects a readable subject on an encrypted copy if it was hidden before', () => {
+    const reply = { mail: { conversation: 'encrypted', wasSubjectHidden: true } };
+    const repeat = { mail: { repeatsHiddenSubject: true } };
+    assert.equal(violated(reply, ENCRYPTED), 'conversation');
+    assert.equal(violated(repeat, ENCRYPTED), 'hidden-subject');
+    assert.equal(violated(repeat, BY_TLS), undefined);
+  });
+
+  it('rejects decrypted content that is forwarded to an external address unencrypted', () => {
+    const incoming = { mail: { zone: 'outside', isEncrypted: true } };
+    assert.equal(violated(incoming, redirectedTo(VAULT, { decrypt: true })), 'decrypted');
+    assert.equal(violated(incoming, redirectedTo(VAULT)), undefined);
+  });
+
+  it('keeps the level and the sign-in methods of the first decision', () => {
+    const encrypted = [{ encrypt: 'webmail', headers: 'copied', signIn: ['sms'] }];
+    const again = { recipient: { firstDecision: firstDecision({ encrypted }) } };
+    assert.equal(violated(again, BY_TLS), 'first-decision');
+    assert.equal(violated(again, copy({ encrypt: 'webmail', signIn: ['email'] })), 'first-decision');
+    assert.equal(violated(again, copy({ encrypt: 'pdf' })), undefined);
+    const stopped = { recipient: { firstDecision: firstDecision({ encrypted: [], obstacle: 'stopped' }) } };
+    assert.equal(violated(stopped, HIDDEN), 'first-decision');
+  });
+
+  it('is lowered only by the override that belongs to its source', () => {
+    const lifted = { commands: new Set(['plain']) };
+    assert.equal(violated({ mail: { ...lifted, repeatsHiddenSubject: true } }, PLAIN), undefined);
+    assert.equal(violated({ mail: { ...lifted, conversation: 'portal' } }, PLAIN), 'conversation');
+    const released = { recipient: { firstDecision: firstDecision() }, overrides: [OVERRIDES.firstDecision] };
+    assert.equal(violated(released, PLAIN), undefined);
+    assert.equal(violated({ ...released, overrides: ['first'] }, PLAIN), 'first-decision');
+    assert.equal(violated({ ...released, mail: { encryptionDemand: demand() } }, PLAIN), 'button');
+    const allowed = (more = {}) => ({
+      recipient: { failedLookups: lookup({ allowsUnencrypted: true, ...more }) },
+      withKeys: [ENCRYPTED],
+    });
+    assert.equal(violated(allowed(), PLAIN), undefined);
+    assert.equal(violated(allowed({ isKeyKnown: true }), PLAIN), 'failed-lookup');
+  });
+});
+
+describe('the floor of a finished plan', () => {
+  const isKept = (planned: Copy[], ...made: Copy[]) =>
+    !findShortfall(decidedFloor({ copies: planned }), delivered(made));
+
+  it('rejects a weaker copy, a weaker sign-in, unlinked files and another address', () => {
+    assert.equal(isKept([HIDDEN], ENCRYPTED), false);
+    assert.equal(
+      isKept([copy({ encrypt: 'webmail' })], copy({ encrypt: 'webmail', signIn: ['email'] })),
+      false,
+    );
+    assert.equal(isKept([copy({}, { linksFiles: true })], PLAIN), false);
+    assert.equal(isKept([HIDDEN], { ...HIDDEN, deliverTo: VAULT }), false);
+    assert.equal(isKept([], HIDDEN), false);
+  });
+
+  it('accepts the planned copies, even unequal ones for one address', () => {
+    const copies = [PLAIN, copy({ encrypt: 'webmail', signIn: ['email'] }), copy({}, { linksFiles: true })];
+    assert.equal(isKept(copies, ...copies), true);
+  });
+
+  it('comes with every decision', () => {
+    const ruleSet = compileRules([rule('all', { always: true }, encrypt(['smime']))]);
+    const view = { mail, recipients: [partner], past: [], isPortalCopy: false, wordsGiven: [] };
+    const [{ plan, floor }] = decideWithFloors(() => ruleSet, view);
+    assert.equal(findShortfall(floor, plan), undefined);
+    assert.equal(findShortfall(floor, delivered([BY_TLS]))?.source, 'rule');
+  });
+});
+
+describe('a message that repeats a hidden subject', () => {
+  const repeat = { ...mail, repeatsHiddenSubject: true } as const;
+  const keyless = { ...partner, possible: { smime: false, openpgp: false, pdf: true, webmail: true } };
+  const method = ({ copies, end }) =>
+    copies[0] ? `${copies[0].protection.encrypt} ${copies[0].protection.headers}` : end.kind;
+
+  it('is encrypted like the original in a rule set without a rule for conversations', () => {
+    const forPartner = rule(
+      'partner',
+      { recipient: '*@lab.example' },
+      encrypt(['openpgp'], { headers: 'hidden' }),
+    );
+    const byKeyword = rule(
+      'keyword',
+      { command: 'secure' },
+      encrypt(['smime', 'pdf'], { headers: 'hidden' }),
+    );
+    const rules = compileRules([forPartner, byKeyword, RELAY], { commands: { secure: 'secure' } });
+    const plan = planRecipient(rules, repeat, keyless);
+    assert.equal(method(plan), 'pdf hidden');
+    assert.match(plan.reasons.map(formatReason).join('\n'), /hidden earlier/);
+    assert.equal(plan.asks?.hidesSubject, true);
+  });
+
+  it('is not exempted by an earlier rule, but by the override', () => {
+    const rules = compileRules(
+      [rule('exempt', { recipient: BOB }, { do: 'nothing' }), CONVERSATION],
+      WITH_OVERRIDE,
+    );
+    assert.equal(method(planRecipient(rules, repeat, keyless)), 'webmail hidden');
+    assert.equal(
+      method(planRecipient(rules, { ...repeat, commands: new Set(['plain']) }, keyless)),
+      'null copied',
+    );
+  });
+
+  it('keeps the method of a rule that encrypts it anyway', () => {
+    const rules = compileRules([
+      rule('if possible', { always: true }, encrypt(['openpgp'], { otherwise: 'clear' })),
+    ]);
+    assert.equal(method(planRecipient(rules, repeat, partner)), 'openpgp hidden');
+    assert.equal(method(planRecipient(rules, repeat, keyless)), 'back-to-sender');
+  });
+
+  it('loses all its text if it is an automatic message that is stripped', () => {
+    const rules = compileRules([RELAY], { stripAutomaticMessages: true });
+    const receipt = { ...repeat, sender: null, automatic: 'receipt' } as const;
+    assert.equal(planRecipient(rules, receipt, keyless).copies[0]?.protection.stripping, 'all');
+  });
+
+  it('reaches a colleague unchanged', () => {
+    const colleague = { ...partner, address: COLLEAGUE, isOurs: true };
+    assert.equal(planRecipient(compileRules([RELAY]), repeat, colleague).copies[0]?.untouched, true);
+  });
+});
+
+describe('rules that cannot meet the floor', () => {
+  it('quarantine a portal reply that would be redirected unencrypted', () => {
+    const rules = compileRules([
+      rule('divert', { always: true }, { do: 'nothing' }, { do: 'forward', to: [VAULT], instead: true }),
+    ]);
+    const { copies, end } = planRecipient(rules, { ...mail, conversation: 'portal' }, partner);
+    assert.deepEqual([copies, end], [[], { kind: 'hold', reason: 'below-floor-conversation' }]);
+  });
+});
