@@ -91,7 +91,7 @@ export function groupCopies(
         recipients: new Map(),
         encryptTo: new Set(),
         originalRecipients: [],
-        ...(isExtra && { isExtraCopy: true }),
+        isExtraCopy: isExtra || undefined,
       };
       groups.set(key, group);
       const recipient = toEnvelopeRecipient(mail, plan.recipient, copy);

@@ -15,7 +15,7 @@ export interface RuleSetProblem {
 export const problemAt = (path: string, cause: Reason): RuleSetProblem => ({
   path,
   message: formatReason(cause),
-  ...(typeof cause !== 'string' && { messageCode: cause }),
+  messageCode: typeof cause === 'string' ? undefined : cause,
 });
 
 export const EMAIL_EXPECTED = formatReason(reason('problem.emailExpected'));

@@ -69,7 +69,7 @@ export function explainRules(
       holds: when.holds,
       isLetPast: skipped,
       when,
-      ...(rule.monitor && { isMonitor: true }),
+      isMonitor: rule.monitor || undefined,
     });
     isReached ||= rule.name === decidedBy;
     if (isReached && when.holds && !skipped && !rule.monitor) break;
@@ -97,12 +97,11 @@ function evaluate(
       : `${testedValue.slice(0, VALUE_CHARS_MAX).toWellFormed()}…`;
   if (!('content' in condition)) return { condition, holds, saw: truncated };
   const { search, match } = getContentTest(condition.content, definitions);
-  const undecided = match(recipient) === 'perhaps' && ({ isUndecided: true } as const);
   return {
     condition,
     holds,
     saw: truncated,
     sawCode: describeContentFinding(search, recipient),
-    ...undecided,
+    isUndecided: match(recipient) === 'perhaps' || undefined,
   };
 }

@@ -86,7 +86,7 @@ export const choiceCondition = <const Option extends string>(
   spec: ChoiceSpec<Option>,
 ): ConditionDefinition<Option> => ({
   since: spec.since,
-  ...(spec.requiredSchema && { requiredSchema: spec.requiredSchema }),
+  requiredSchema: spec.requiredSchema,
   schema: z.enum(spec.options) as unknown as z.ZodType<Option>, // Zod's type for it is a record of the options.
   test: spec.test,
   describeValue: spec.describeValue,

@@ -81,7 +81,7 @@ function compileTest(
   const identity = hasKnownPictures ? [query, places, knownPictures] : [query, places];
   const key = hash('sha256', JSON.stringify(identity)).slice(0, KEY_CHARS);
   return {
-    search: { key, query, in: places, ...(hasKnownPictures && { knownPictures }) },
+    search: { key, query, in: places, knownPictures: hasKnownPictures ? knownPictures : undefined },
     match(recipient) {
       const finding = recipient.content?.[key];
       if (!finding) return 'perhaps';

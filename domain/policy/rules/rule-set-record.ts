@@ -135,6 +135,11 @@ function ruleSchemaVersion({ when, passes }: Rule): number {
     (action) => action.do === 'linkFiles' || (action.do === 'encrypt' && action.methods.includes('webmail')),
   );
   const hasSignIn = actions.some((action) => getSignInMethods(action) || 'expiresAfterDays' in action);
+  const hasSignatureOptions = actions.some(
+    (action) =>
+      (action.do === 'sign' && action.onlyIfTrusted !== undefined) ||
+      (action.do === 'verify' && action.removeSignature !== undefined),
+  );
   return Math.max(
     conditionSchemaVersion(when),
     actions.some((action) => action.do === 'scan') ? CONTENT_POLICY_SCHEMA : 1,
@@ -146,9 +151,7 @@ function ruleSchemaVersion({ when, passes }: Rule): number {
       : 1,
     hasSignIn ? SIGN_IN_SCHEMA : 1,
     actions.some((action) => action.do === 'proof') ? PROOF_SCHEMA : 1,
-    actions.some((action) => 'onlyIfTrusted' in action || 'removeSignature' in action)
-      ? AUTOMATIC_MESSAGES_SCHEMA
-      : 1,
+    hasSignatureOptions ? AUTOMATIC_MESSAGES_SCHEMA : 1,
   );
 }
 

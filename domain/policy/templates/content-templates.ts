@@ -68,7 +68,7 @@ export function withContentTemplate(
   );
   const rule: Rule = {
     name,
-    ...(monitor && { monitor }),
+    monitor: monitor || undefined,
     when: { all: [{ direction: 'outgoing' }, condition] },
     passes: [{ actions: structuredClone([...(scan ? [scan] : []), ...actions]) }],
   };
@@ -111,7 +111,7 @@ function defaultActions(outgoing: readonly Rule[]): Action[] {
     .flatMap((rule) => recipientAction(rule, 'encrypt') ?? [])
     .findLast(({ otherwise, methods }) => otherwise !== 'clear' && !methods.includes('tls'));
   return [
-    { do: 'sign', form: 'clear', ...(onlyIfTrusted && { onlyIfTrusted }) },
+    { do: 'sign', form: 'clear', onlyIfTrusted: onlyIfTrusted || undefined },
     keywordAction ?? {
       do: 'encrypt',
       methods: ['smime', 'openpgp', 'pdf'],

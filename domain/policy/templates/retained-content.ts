@@ -12,8 +12,10 @@ import { usesCurrentTemplate, usesEarlierTemplate, versionedName } from './templ
  * They take the place of the wizard's own rule for that template, so that only an operator switches to the new words.
  */
 export function withRetainedContent(generated: RuleSet, published: RuleSet): RuleSet {
-  const { knownPictures } = published;
-  const ruleSet = { ...generated, ...(knownPictures && { knownPictures }) };
+  const ruleSet: RuleSet = {
+    ...generated,
+    knownPictures: published.knownPictures ?? generated.knownPictures,
+  };
   const templates = CONTENT_TEMPLATES.filter((template) =>
     published.rules.some((rule) => isEnforced(rule) && usesEarlierTemplate(rule, template)),
   );
@@ -44,7 +46,7 @@ export function withRetainedContent(generated: RuleSet, published: RuleSet): Rul
       ...generated.commands,
     },
     lists,
-    ...(Object.keys(days).length > 0 && { days }),
+    days: Object.keys(days).length > 0 ? days : generated.days,
     rules,
   };
 }

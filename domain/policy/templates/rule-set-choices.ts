@@ -107,22 +107,24 @@ export function ruleSetFromChoices(choices: RuleChoices, senderNames: SenderName
   if (always) outgoing.push(outgoingRule('Outgoing, always encrypted', null, encrypt));
   else outgoing.push(...otherMailRules(choices));
 
-  let ruleSet: RuleSet = {
+  let ruleSet = toPlainCopy({
     version: 1,
-    ...(hasSenders && { lists: { [senderNames.list]: senders } }),
+    lists: hasSenders ? { [senderNames.list]: senders } : undefined,
     commands: keyword ? keywordCommands(choices) : {},
     stripAutomaticMessages: true,
     rules: [
       ...journalRules(choices),
       ...DEFAULT_RULE_SET.rules.flatMap((rule) => (rule.name === 'Outgoing' ? outgoing : [rule])),
     ],
-  };
+  });
   const options = { actions: encrypt, monitor: false, encryptUnreadable: choices.encryptUnreadable };
   for (const template of choices.content)
     ruleSet = withContentTemplate(ruleSet, template, options) ?? ruleSet;
-  // Rules must not share objects, which YAML would print as aliases.
-  return JSON.parse(JSON.stringify(ruleSet));
+  return toPlainCopy(ruleSet);
 }
+
+/** For YAML, which would print shared objects as aliases, and a key that is set later in the place of an undefined one. */
+const toPlainCopy = (ruleSet: RuleSet): RuleSet => JSON.parse(JSON.stringify(ruleSet));
 
 function keywordCommands({ withoutKey }: RuleChoices): RuleSet['commands'] {
   const secure = [...SECURE_WORDS, ...SECURE_WORDS.map((word) => `[${word}]`)];

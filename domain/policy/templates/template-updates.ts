@@ -155,8 +155,8 @@ function operatorAdditions(content: Content, { ruleSet, template }: UpdateContex
   const ownDetectors = detectors.filter((detector) => !templateDetectors.includes(detector));
   const additions: Condition = {
     content: {
-      ...(ownWords.length > 0 && { words: ownWords }),
-      ...(ownDetectors.length > 0 && { detectors: ownDetectors }),
+      words: ownWords.length > 0 ? ownWords : undefined,
+      detectors: ownDetectors.length > 0 ? ownDetectors : undefined,
       ...rest,
     },
   };

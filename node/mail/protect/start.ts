@@ -481,9 +481,9 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
         { report, records: decisionRecords, markers, hasRestoredQuarantineEntries, isSystemMail },
       ) {
         for (const record of decisionRecords) records?.write(record);
-        const demo = settings.tryOut && { isDemo: true };
+        const isDemo = settings.tryOut || undefined;
         const { bouncedNotice, ...decision } = report;
-        if (!isSystemMail) journal.write({ atMs: nowMs(), event: 'decided', ...decision, ...demo });
+        if (!isSystemMail) journal.write({ atMs: nowMs(), event: 'decided', ...decision, isDemo });
         if (bouncedNotice)
           traceNotice(deps, noticeTraceId(report.spoolId), {
             atMs: nowMs(),

@@ -40,17 +40,20 @@ export interface AccountPorts {
 
 export type PasswordFormat = Pick<PdfPolicy, 'form' | 'bits'> & { readonly isShort?: boolean };
 
+/** The message for which an account is opened. */
+export interface FirstMessage {
+  readonly spoolId: string;
+  readonly sender: string;
+  readonly invitedUntil: number | null;
+  readonly isCodeOnly?: true;
+}
+
 /** Returns the open account, or opens a new one. Rejects with the event log's errors. */
 export function openAccount(
   { ledger, keys }: AccountPorts,
   { address, suffix }: Pick<WebmailAccount, 'address' | 'suffix'>,
   { form, bits, isShort = false }: PasswordFormat,
-  firstMessage: {
-    readonly spoolId: string;
-    readonly sender: string;
-    readonly invitedUntil: number | null;
-    readonly isCodeOnly?: true;
-  },
+  firstMessage: FirstMessage,
   meta: CommandMeta,
 ): Promise<WebmailAccount> {
   const stream = webmailAccountStream(address, suffix);

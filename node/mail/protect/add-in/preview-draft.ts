@@ -195,7 +195,7 @@ async function planScenario(
     nothingFound.set(address, { ...recipient, failedLookups: [] });
     allFound.set(address, {
       ...withKeysAssumed({ ...recipient, failedLookups: pending }),
-      ...(mayHaveNumber && { sms: 'possible' }),
+      sms: mayHaveNumber ? 'possible' : recipient.sms,
       failedLookups: [],
     });
   }

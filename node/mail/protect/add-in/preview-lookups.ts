@@ -69,14 +69,17 @@ export function createPreviewer(
     };
   }
 
-  return (draft, organisation, endStep) =>
-    previewDraft(draft, {
-      ...(models.organisations.hasMultiple() ? restrictTo(organisation) : { requestFacts }),
+  return (draft, organisation, endStep) => {
+    const restricted = models.organisations.hasMultiple() ? restrictTo(organisation) : null;
+    return previewDraft(draft, {
+      requestFacts: restricted?.requestFacts ?? requestFacts,
+      hasWithheldKeys: restricted?.hasWithheldKeys,
       callMain: withShortTimeouts(ports.handleRequest, lookups),
       endStep,
       hostname,
       atMs: nowMs(),
     });
+  };
 }
 
 /** For one preview. A lookup that is late once is not awaited again. */

@@ -79,7 +79,7 @@ export async function issueUploadLinks(
       kind: 'uploadLinks',
       language,
       to: sender,
-      ...(messageId !== '' && { inReplyTo: messageId }),
+      inReplyTo: messageId || undefined,
       content: uploadLinksNotice(language, { subject, date, linksWereAdded, links }),
     });
   await catchUp(ports);

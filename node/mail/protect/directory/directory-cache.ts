@@ -11,7 +11,7 @@ import type { LRUCache } from 'lru-cache';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { Lock } from '#domain/kernel/lock.ts';
 import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { UNLISTED, type UserFacts } from '#domain/policy/facts.ts';
+import { type PendingDirectoryLookup, UNLISTED, type UserFacts } from '#domain/policy/facts.ts';
 import {
   type Directory,
   type DirectoryLookup,
@@ -121,13 +121,13 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
     const ttlMs = lookup.answerMinutes * MINUTE_MS;
     const validMs = isDown ? Math.max(ttlMs, lookup.lastKnownHours * HOUR_MS) : ttlMs;
     const isValid = nowMs() - Math.max(cached?.atMs ?? 0, listValidUntilMs ?? 0) < validMs;
-    const pendingLookup = {
+    const pendingLookup: PendingDirectoryLookup = {
       addresses: [address],
-      because: isDown ? ('silent' as const) : ('not-asked' as const),
+      because: isDown ? 'silent' : 'not-asked',
       directory: settings.name,
       otherwise: lookup.otherwise,
       waitMs: lookup.waitMinutes * MINUTE_MS,
-      ...(listValidUntilMs !== null && { isOld: true as const }),
+      isOld: listValidUntilMs === null ? undefined : true,
     };
     return {
       directory: settings.name,

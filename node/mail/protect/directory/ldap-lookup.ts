@@ -69,8 +69,8 @@ export async function lookUpUsers(
       server: server.server.replace(/\/$/, ''),
       startTls: server.startTls,
       follow: server.follow,
-      ...(server.authority !== null && { trust: server.authority }),
-      ...(server.user && { user: server.user }),
+      trust: server.authority ?? undefined,
+      user: server.user ?? undefined,
       timeoutMs,
       bytesMax: RESPONSE_BYTES_MAX,
       entriesMax: ENTRIES_MAX,
@@ -81,7 +81,7 @@ export async function lookUpUsers(
   const searchSubtree = (baseDn: string, filter: string, attributes: readonly string[]) =>
     fetch.searchDirectory({
       ...searchOptions(),
-      ...(attributes.includes('member') && { bytesMax: MEMBERS_BYTES_MAX }),
+      bytesMax: attributes.includes('member') ? MEMBERS_BYTES_MAX : RESPONSE_BYTES_MAX,
       base: baseDn,
       scope: 'sub',
       filter,

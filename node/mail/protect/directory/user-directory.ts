@@ -39,7 +39,6 @@ export function mergeFacts(a: UserFacts, b: UserFacts): UserFacts {
   const names = new Set([...Object.keys(a.attributes), ...Object.keys(b.attributes)]);
   const attributeValues = ({ attributes }: UserFacts, name: string): readonly string[] =>
     Object.hasOwn(attributes, name) ? (attributes[name] ?? []) : [];
-  const unknown = mergePendingLookups(a.unknown, b.unknown);
   return {
     attributes: Object.fromEntries(
       [...names].map((name) => [
@@ -48,7 +47,7 @@ export function mergeFacts(a: UserFacts, b: UserFacts): UserFacts {
       ]),
     ),
     groups: [...new Set([...a.groups, ...b.groups])],
-    ...(unknown && { unknown }),
+    unknown: mergePendingLookups(a.unknown, b.unknown),
   };
 }
 
@@ -58,12 +57,12 @@ function mergePendingLookups(
   b: PendingDirectoryLookup | undefined,
 ): PendingDirectoryLookup | undefined {
   if (!a || !b) return a ?? b;
-  const isOld = a.isOld ?? b.isOld;
+  const leading = b.because === 'not-asked' ? b : a;
   return {
-    ...(b.because === 'not-asked' ? b : a),
+    ...leading,
     addresses: [...new Set([...a.addresses, ...b.addresses])],
     otherwise: a.otherwise === 'hold' ? a.otherwise : b.otherwise,
     waitMs: Math.max(a.waitMs, b.waitMs),
-    ...(isOld && { isOld }),
+    isOld: a.isOld ?? b.isOld,
   };
 }

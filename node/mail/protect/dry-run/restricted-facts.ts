@@ -50,6 +50,6 @@ function withoutKeys(recipient: RecipientKeys): RecipientKeys {
     keySearch: '',
     decryptCertificates: [],
     decryptOpenPgp: [],
-    ...(sms && { sms: isListed ? sms : 'no-number' }),
+    sms: sms && (isListed ? sms : 'no-number'),
   };
 }

@@ -41,7 +41,7 @@ export function toSpooledMail(
     esmtp: true,
     tls: tls ? { protocol: 'TLSv1.3', cipher: 'TLS_AES_256_GCM_SHA384' } : null,
     authenticatedAs: device ?? null,
-    ...(device && { provenBy: 'password' as const }),
+    provenBy: device ? 'password' : undefined,
     receivedAtMs,
   };
   const envelope: SpoolHeader['envelope'] = {

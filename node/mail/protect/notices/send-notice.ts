@@ -76,11 +76,12 @@ export function buildNoticeMessage(
     spoolId,
     to,
     zone: isInternal ? 'inside' : 'outside',
-    ...(allowsBounce ? { kind: 'mail', sender: from } : { kind: 'notice', sender: postmaster }),
-    ...(expiresAtMs !== undefined && { expiresAtMs }),
-    ...(isInvitation && recent?.reportsOn && { reportsOn: recent.reportsOn }),
-    ...(request.traceFields && { traceFields: { sender: from, recipient: to, ...request.traceFields } }),
-    ...(sign && { signer: { ...sign, address: from } }),
+    kind: allowsBounce ? 'mail' : 'notice',
+    sender: allowsBounce ? from : postmaster,
+    expiresAtMs,
+    reportsOn: isInvitation ? recent?.reportsOn || undefined : undefined,
+    traceFields: request.traceFields && { sender: from, recipient: to, ...request.traceFields },
+    signer: sign ? { ...sign, address: from } : undefined,
     buildChunks: (messageId) =>
       buildNotice({
         ...request,

@@ -103,9 +103,9 @@ export async function buildSystemMailCopy(
     zone,
     kind,
     traceId: systemMail.traceFields ? noticeTraceId(systemMail.id) : spoolId,
-    ...(systemMail.isTlsReport && { ignoresTlsDemands: true }),
-    ...(systemMail.reportsOn !== undefined && { reportsOn: systemMail.reportsOn }),
-    ...(systemMail.expiresAtMs !== undefined && { expiresAtMs: systemMail.expiresAtMs }),
+    ignoresTlsDemands: systemMail.isTlsReport || undefined,
+    reportsOn: systemMail.reportsOn,
+    expiresAtMs: systemMail.expiresAtMs,
   };
   const copy = { header, chunks };
   return (await ports.signSystemMail?.(copy, systemMail.signer)) ?? copy;

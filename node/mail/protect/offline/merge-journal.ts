@@ -70,7 +70,7 @@ export async function recordMerge(ports: MergePorts, journal: OfflineJournal): P
     ledger,
     offlineMergeDecider,
     offlineStream(node),
-    { type: 'OfflineChangesMerged', ...merged, ...(conflicts.length > 0 && { conflicts }) },
+    { type: 'OfflineChangesMerged', ...merged, conflicts: conflicts.length > 0 ? conflicts : undefined },
     meta,
   );
 }

@@ -74,7 +74,7 @@ export interface PdfPasswordPorts
 }
 
 export function createPdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHandler {
-  return async (request) => {
+  return async (request): Promise<PdfPasswordResponse> => {
     const pair = resolvePair(ports, request);
     const languages = resolvePdfLanguages(ports.models, request.sender, pair, request.language);
     try {
@@ -106,7 +106,7 @@ export function createPdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHa
         isNew,
         earlierNotices: !isNew && isSpoolId(spoolId) ? [{ purpose: 'password', message: spoolId }] : [],
         isRenewed: isRenewal(models.pdf.getPair(pair.sender, pair.recipient), lookup.password),
-        ...(isInDoubt && { issuedAtMs: since }),
+        issuedAtMs: isInDoubt ? since : undefined,
         delivery,
         template,
         reply,
@@ -371,7 +371,7 @@ function buildLink(models: ReadModels, pair: PairId, password: number, request: 
     spoolId,
     sentAtMs: receivedAtMs,
     expiresAtMs: receivedAtMs + models.pdf.policy.replyExpiresAfterDays * DAY_MS,
-    ...(password >= OFFLINE_NUMBER_MIN && { password }),
+    password: password >= OFFLINE_NUMBER_MIN ? password : undefined,
     details: buildReplyDetails(models, request, password),
   };
 }

@@ -159,7 +159,7 @@ async function resendPassword(ports: MailingPorts, pair: PdfPair, write: WriteSy
         purpose: 'password',
         sender,
         recipient,
-        ...(isSpoolId(current.spoolId) && { message: current.spoolId }),
+        message: isSpoolId(current.spoolId) ? current.spoolId : undefined,
       },
       kind: 'acknowledge',
       language,

@@ -39,10 +39,10 @@ export function buildReplyDetails(
   const { name = '' } = addresses;
   return {
     password,
-    ...(to.length > 0 && { to }),
-    ...(cc.length > 0 && { cc }),
-    ...(omitsSome ? { omitsSome } : {}),
-    ...(codes.length > 0 && { codes }),
-    ...(name !== '' && Buffer.byteLength(name) <= NAME_BYTES_MAX && { name }),
+    to: to.length > 0 ? to : undefined,
+    cc: cc.length > 0 ? cc : undefined,
+    omitsSome: omitsSome || undefined,
+    codes: codes.length > 0 ? codes : undefined,
+    name: name !== '' && Buffer.byteLength(name) <= NAME_BYTES_MAX ? name : undefined,
   };
 }

@@ -262,7 +262,7 @@ export function createPortalBackend(deps: BackendDeps): PortalBackend {
           session: await sealSession(keys, {
             ...portalSession,
             usedAtMs: nowMs(),
-            ...(repliedToAll !== undefined && { repliedToAll }),
+            repliedToAll: repliedToAll ?? portalSession.repliedToAll,
           }),
           messageKey: getMessageKey(portalSession),
           name: getSessionId(portalSession),

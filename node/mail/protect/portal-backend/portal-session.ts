@@ -116,8 +116,20 @@ export function newSession(link: PdfLink, token: string, password: number, nowMs
   const formToken = sha256Base64Url(`form|${token}`);
   const times = { openedAtMs: nowMs, usedAtMs: nowMs };
   const { password: _, codes: __, ...reply } = link.details ?? {};
-  const message = { writer, messageId, subject, sentAtMs, ...(Object.keys(reply).length > 0 && { reply }) };
-  return { v: 1, pairSender, recipient, ...message, password, formToken, ...times };
+  const hasReply = Object.values(reply).some((value) => value !== undefined);
+  return {
+    v: 1,
+    pairSender,
+    recipient,
+    writer,
+    messageId,
+    subject,
+    sentAtMs,
+    reply: hasReply ? reply : undefined,
+    password,
+    formToken,
+    ...times,
+  };
 }
 
 /**
@@ -143,7 +155,7 @@ export async function continueSession(
     : replyPasswords(pair, link.sentAtMs).some(({ version }) => version === password);
   if (!grantsAccess) return null;
   const session = newSession(link, token, password, deps.nowMs());
-  return { ...session, openedAtMs, name: getSessionId(existingSession), ...(method && { method }) };
+  return { ...session, openedAtMs, name: getSessionId(existingSession), method };
 }
 
 export function replyRecipients({ writer, reply }: PortalSession): { to: string[]; cc: string[] } {

@@ -72,14 +72,14 @@ export async function sendCode(
     traceFields: { purpose: 'code' },
     content: codeNotice(language, { site: 'portal', code, minutes: CODE_VALID_MINUTES }),
   });
-  const pending = {
+  const pending: z.infer<typeof pendingSchema> = {
     v: 1,
     kind: 'code',
     session,
     code: id,
     madeAtMs: nowMs,
-    ...((await isOffline(deps)) && { gateway: deps.node }),
-  } as const;
+    gateway: (await isOffline(deps)) ? deps.node : undefined,
+  };
   return deps.keys.sealToken({ purpose: 'pdf-session', data: Buffer.from(JSON.stringify(pending)) });
 }
 

@@ -207,6 +207,6 @@ function trace(
     act,
     spoolId,
     recipient: isErased ? ERASED_ADDRESS : recipient,
-    ...(reason && { reason }),
+    reason: reason || undefined,
   });
 }

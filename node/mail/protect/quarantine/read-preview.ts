@@ -13,7 +13,11 @@ import { findProtectedParts } from '../pipeline/content/protected-part.ts';
 import { unpackForPdf, unwrapWinmail } from '../pipeline/content/winmail.ts';
 import type { DecryptKeys, PolicySnapshot, RequestFacts } from '../pipeline/contracts/requests.ts';
 import type { UnwrapPorts } from '../pipeline/decrypt/layer.ts';
-import { decryptStoredMessage, hasPlaintext } from '../pipeline/later/decrypt-stored-message.ts';
+import {
+  decryptStoredMessage,
+  hasPlaintext,
+  type OldMessage,
+} from '../pipeline/later/decrypt-stored-message.ts';
 import { subjectCommands } from '../pipeline/rewrite/rewrite.ts';
 import { previewContent, previewSource } from './preview-content.ts';
 
@@ -58,11 +62,11 @@ async function unwrapForPreview(
   if (findProtectedParts(plain).length === 0) return { plain, isDecrypted: false };
   const isIncoming = header.session.zone === 'outside';
   for (const { address } of header.envelope.recipients.slice(0, isIncoming ? RECIPIENTS_MAX : 1)) {
-    const message = {
+    const message: OldMessage = {
       content,
       header,
       recipient: address,
-      ...(!isIncoming && { resolveKeys: async () => NO_KEYS }),
+      resolveKeys: isIncoming ? undefined : async () => NO_KEYS,
     };
     const { version, outcome } = await decryptStoredMessage(message, requestFacts, ports);
     plain = version;

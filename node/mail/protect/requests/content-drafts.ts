@@ -26,10 +26,10 @@ export function listContentDrafts(
   { organisation, cachedDrafts }: Request<MainPort['contentDrafts']>,
 ): Result<MainPort['contentDrafts']> {
   const owners = policy.get(organisation).published ? [organisation] : [organisation, null];
-  return owners.flatMap((owner) => {
+  return owners.flatMap((owner): Result<MainPort['contentDrafts']> => {
     const { draft, version } = policy.get(owner);
     if (!draft || !hasContentConditions(draft.book)) return [];
     const isCached = cachedDrafts.some((cached) => cached.owner === owner && cached.version === version);
-    return [{ owner, version, ...(!isCached && { ruleSet: draft.book }) }];
+    return [{ owner, version, ruleSet: isCached ? undefined : draft.book }];
   });
 }

@@ -78,7 +78,10 @@ async function findEncryptionKeys(
   if (!discovered) return partnerKeys;
   if (certificate.failedLookup && methods.includes('smime')) {
     const isKeyKnown = Boolean(discovered.smime ?? discovered.openpgp ?? discovered.unusable);
-    const failedLookup = { ...certificate.failedLookup, ...(isKeyKnown && { isKeyKnown }) };
+    const failedLookup: FailedLookup = {
+      ...certificate.failedLookup,
+      isKeyKnown: isKeyKnown || certificate.failedLookup.isKeyKnown,
+    };
     return { certificate: { ...certificate, failedLookup }, openPgp };
   }
   return {
@@ -133,6 +136,7 @@ export async function gatherRecipientKeys(
   const userFacts = scope.reentersGateway(address)
     ? UNLISTED
     : getVisibleUserFacts(ports, request, organisation, address);
+  const { sms, numberFromOtherSenders } = await gatherSmsFacts(ports, request.sender, address, userFacts);
   return {
     address,
     language,
@@ -145,9 +149,9 @@ export async function gatherRecipientKeys(
     comesBack: scope.reentersGateway(address),
     certificate: certificate.found,
     noCertificateReason: certificate.reason,
-    ...(failedLookup && { failedLookup }),
-    ...(discovered && { hasOnlyDomainKey: true }),
-    ...(hasSingleKeyType && isDiscoverable(models, address) && { mayUseDomainKey: true }),
+    failedLookup,
+    hasOnlyDomainKey: discovered ? true : undefined,
+    mayUseDomainKey: (hasSingleKeyType && isDiscoverable(models, address)) || undefined,
     capabilities:
       addressVariants.map((name) => getCapabilities(models, name)).find((value) => value !== null) ?? null,
     form: addressVariants
@@ -155,7 +159,7 @@ export async function gatherRecipientKeys(
       .find((value) => value !== undefined),
     openPgpKey: openPgp.found,
     noOpenPgpKeyReason: openPgp.reason,
-    ...(isInternal && { client: await resolveClientKeys(ports, address, nowMs) }),
+    client: isInternal ? await resolveClientKeys(ports, address, nowMs) : undefined,
     keySearch: discovered ? joinReasons([searchSummary, discovered.origin].filter(Boolean)) : searchSummary,
     // `name+tag@` is the same user, so the keys of both names may decrypt, as may the personal keys of an alias's owner.
     decryptCertificates: [
@@ -167,9 +171,10 @@ export async function gatherRecipientKeys(
       ...aliasOwners.flatMap((owner) => listDecryptionOpenPgpKeys(models, owner, false)),
     ],
     pdf: gatherPdfFacts(models, request, scope, address, nowMs),
-    ...gatherWebmailFacts(models, request, scope, address),
-    ...(await gatherSmsFacts(ports, request.sender, address, userFacts)),
-    ...(strictProfile && { exactProfile: strictProfile }),
+    webmail: gatherWebmailFacts(models, request, scope, address),
+    sms,
+    numberFromOtherSenders,
+    exactProfile: strictProfile || undefined,
   };
 }
 
@@ -244,9 +249,9 @@ function gatherWebmailFacts(
   { sender, zone, receivedAtMs: receivedAt, restrictedTo }: FactsRequest,
   scope: PolicyScope,
   recipient: string,
-): Pick<RecipientKeys, 'webmail'> {
+): RecipientKeys['webmail'] {
   const { webmail } = models;
-  if (!webmail.hasServers()) return {};
+  if (!webmail.hasServers()) return undefined;
   const serverCount = webmail.servers().length;
   const isSenderInternal = mayReceivePasswords(sender, scope);
   const storedAccount = getCurrentAccountForSender(models, recipient, sender ?? '');
@@ -272,11 +277,11 @@ function gatherWebmailFacts(
     policy,
   });
   if (belongsToOtherOrganisation && storedAccount.status === 'open')
-    return { webmail: { ...facts, belongsToOtherOrganisation } };
+    return { ...facts, belongsToOtherOrganisation };
   const resetNeedsApproval =
     models.approvals.protectsContent &&
     listAccountsForSender(models, recipient, sender ?? '').some(({ status }) => status === 'open');
-  return { webmail: resetNeedsApproval ? { ...facts, resetNeedsApproval } : facts };
+  return resetNeedsApproval ? { ...facts, resetNeedsApproval } : facts;
 }
 
 function gatherPdfFacts(

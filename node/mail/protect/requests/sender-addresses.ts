@@ -8,7 +8,7 @@ import { userAddressVariants } from '#node/pki/keyring/user-names.ts';
 import { visibleLists } from '#projections/list-visibility.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-/** Empty if the author may not sign as `from`. */
+/** Has no signers if the author may not sign as `from`. */
 export function findFromSigners(
   models: ReadModels,
   organisation: string,
@@ -19,8 +19,8 @@ export function findFromSigners(
   const isAllowed =
     isCertified || isGranted(models, organisation, author, from) || isAlias(models, author, from);
   // An address that cannot get keys must not make the message bounce.
-  const signers = isAllowed && models.users.mayHaveSeat(from) ? { smime: from, openpgp: from } : {};
-  return isCertified ? { ...signers, smime: author } : signers;
+  const signer = isAllowed && models.users.mayHaveSeat(from) ? from : undefined;
+  return { smime: isCertified ? author : signer, openpgp: signer };
 }
 
 /** Only a plus sign counts, because `anna-maria@` may be a colleague whom the gateway does not know yet. */

@@ -95,10 +95,10 @@ export function createDispatcher<R>(
       }
       const usesSharedWorker = crashes === 0 && !suspects.has(spoolId);
       hasCounterFile ||= !usesSharedWorker;
-      const attemptJob = {
+      const attemptJob: typeof job = {
         ...job,
-        ...(isRetry && { isRetry }),
-        ...(ports.isDelayNotified?.(spoolId) && { delayNotified: true }),
+        isRetry: isRetry || job.isRetry,
+        delayNotified: ports.isDelayNotified?.(spoolId) || job.delayNotified,
       };
       const result = await (usesSharedWorker
         ? ports.pool.run(attemptJob, 'shared')

@@ -83,15 +83,15 @@ export function buildReportBody(facts: ReportFacts): string {
     policies: facts.results.map((policy) => ({
       policy: {
         'policy-type': policy.type,
-        ...(policy.lines.length > 0 && { 'policy-string': policy.lines }),
+        'policy-string': policy.lines.length > 0 ? policy.lines : undefined,
         'policy-domain': policy.domain,
-        ...(policy.hosts.length > 0 && { 'mx-host': policy.hosts }),
+        'mx-host': policy.hosts.length > 0 ? policy.hosts : undefined,
       },
       summary: {
         'total-successful-session-count': policy.succeeded,
         'total-failure-session-count': policy.failed,
       },
-      ...(policy.faults.length > 0 && { 'failure-details': policy.faults.map(toFailureDetail) }),
+      'failure-details': policy.faults.length > 0 ? policy.faults.map(toFailureDetail) : undefined,
     })),
   });
 }
@@ -106,10 +106,10 @@ function toFailureDetail({
 }: TlsFailureRow): Record<string, unknown> {
   return {
     'result-type': type,
-    ...(from && { 'sending-mta-ip': from }),
-    ...(host && { 'receiving-mx-hostname': host }),
-    ...(address && { 'receiving-ip': address }),
+    'sending-mta-ip': from || undefined,
+    'receiving-mx-hostname': host || undefined,
+    'receiving-ip': address || undefined,
     'failed-session-count': sessions,
-    ...(code && { 'failure-reason-code': code }),
+    'failure-reason-code': code || undefined,
   };
 }

@@ -157,10 +157,14 @@ async function notify(ports: ChangePorts, account: WebmailAccount, isReminder: b
   const language = resolvePartnerLanguage(models, account, account.sender);
   const servers = models.webmail.servers().map(({ name }) => name);
   const message = await buildFollowUpMessage(ports, account, isReminder);
-  const sendOptions = { servers, node, nowMs: ports.nowMs(), ...(message && { followUp: message }) };
   // The envelope of the record ends up in the trace.
   const address = account.opened === 0 ? ERASED_ADDRESS : account.address;
-  await queueMailboxRecord(ports, { address }, toMailboxRecord(account, language), sendOptions);
+  await queueMailboxRecord(ports, { address }, toMailboxRecord(account, language), {
+    servers,
+    node,
+    nowMs: ports.nowMs(),
+    followUp: message ?? undefined,
+  });
 }
 
 async function buildFollowUpMessage(

@@ -133,7 +133,7 @@ function trace(
     event: 'mailbox',
     spoolId,
     ...event,
-    ...(isErased && { recipient: ERASED_ADDRESS }),
+    recipient: isErased ? ERASED_ADDRESS : event.recipient,
   });
 }
 

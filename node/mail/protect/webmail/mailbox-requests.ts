@@ -16,7 +16,12 @@ import { DEFAULT_SIGN_IN, type SignInMethod } from '#domain/policy/sign-in-metho
 import { getAddressLanguage, nodeMeta } from '#node/mail/protect/context/context.ts';
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
 import { resolvePartnerLanguage, toMailboxRecord } from '#node/partners/webmail-accounts/mailbox-record.ts';
-import { openAccount, resetPassword } from '#node/partners/webmail-accounts/new-password.ts';
+import {
+  type FirstMessage,
+  openAccount,
+  type PasswordFormat,
+  resetPassword,
+} from '#node/partners/webmail-accounts/new-password.ts';
 import {
   currentPasswordFormat,
   serversSupportSignInMethods,
@@ -53,7 +58,7 @@ export function createMailboxHandler(ports: MailboxPorts): MailboxHandler {
   const { models } = ports;
   /** Offline, two concurrent messages to one address would otherwise open an account each. */
   const addressLock = new KeyedLock();
-  return async (request) => {
+  return async (request): Promise<MailboxResponse> => {
     const { spoolId, sender, reset, signIn = DEFAULT_SIGN_IN } = request;
     const senderLanguage = getAddressLanguage(models, sender);
     const deferredResponse = (reason: 'registration' | 'quorum' | 'messenger', untilMs = 0) =>
@@ -92,7 +97,7 @@ export function createMailboxHandler(ports: MailboxPorts): MailboxHandler {
         servers: webmail.servers().map(({ name }) => name),
         stream: accountStream(account),
         password,
-        ...(!usesPassword && { isCodeOnly: true }),
+        isCodeOnly: usesPassword ? undefined : true,
         isNew,
         isRenewed: password !== (account.firstPassword ?? account.opened),
         hasOwnPassword: chosenAt !== null,
@@ -152,17 +157,16 @@ async function ensureAccount(
   if (reset ? openAccounts.length === 0 : existing.status !== 'open') {
     const days = policy.registration.expiresAfterDays;
     const invitedUntil = policy.selfRegistration && needsPassword ? nowMs() + days * DAY_MS : null;
-    const firstMessage = {
+    const firstMessage: FirstMessage = {
       spoolId,
       sender,
       invitedUntil,
-      ...(!needsPassword && { isCodeOnly: true as const }),
+      isCodeOnly: needsPassword ? undefined : true,
     };
     // An invitation's password is in a link. One that nobody gets must not lock a key.
-    const passwordForm =
-      invitedUntil === null
-        ? { ...currentPasswordFormat(ports), ...(!needsPassword && { isShort: true }) }
-        : policy;
+    const format = currentPasswordFormat(ports);
+    const passwordForm: PasswordFormat =
+      invitedUntil === null ? { ...format, isShort: !needsPassword || format.isShort } : policy;
     const openWith = (suffix: string) =>
       openAccount(
         ports,

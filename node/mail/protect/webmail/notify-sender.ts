@@ -91,12 +91,18 @@ export async function recordOpening(ports: SenderPorts, message: WebmailMessage)
   return notifiedBy.read === node && openedAt === message.atMs;
 }
 
+interface RequestResult {
+  readonly kind: AccessResult;
+  readonly recipient: string;
+  readonly untilMs?: number;
+}
+
 /** Records one server's response. If it completes the result, notifies the sender and returns that result. */
 export async function recordResult(
   ports: ReceiptPorts,
   message: WebmailMessage,
   note: ResultNote,
-): Promise<{ readonly kind: AccessResult; readonly recipient: string; readonly untilMs?: number } | null> {
+): Promise<RequestResult | null> {
   const { node, nowMs } = ports;
   const { server, found } = note;
   const response = { server, found, node, at: nowMs() };
@@ -120,10 +126,10 @@ export async function recordResult(
   const statuses = await Promise.all(others.map((item) => loadMessageStatus(ports, item)));
   const outcome = combinedResult([status, ...statuses], action);
   if (outcome === null) return null;
-  const result = {
+  const result: RequestResult = {
     kind: outcome,
     recipient,
-    ...(outcome === 'expiry-set' && untilMs !== undefined && { untilMs }),
+    untilMs: outcome === 'expiry-set' ? untilMs : undefined,
   };
   const [first] = [message.item, ...others].sort();
   await notifyAll(ports, message, [sender], `${first} ${action} ${request.at}`, {

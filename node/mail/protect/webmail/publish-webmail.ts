@@ -81,7 +81,7 @@ export function webmailServersJob({
       settings,
       needsUpgrade: needsUpgrade(models),
       isStandby,
-      ...(hosts !== null && { hosts: parseHostCertificates(hosts) }),
+      hosts: hosts === null ? undefined : parseHostCertificates(hosts),
     };
     const state = `${inputsKey}${JSON.stringify(file)}`;
     if (state !== published)
@@ -123,7 +123,7 @@ function buildSharedSettings(models: ReadModels, nameKey: Uint8Array, spoolKey: 
     filesMax: policy.filesMax,
     attachmentsBytesMax: policy.attachmentsMbMax * 1024 * 1024,
     domains,
-    ...buildContactSettings(models, domains),
+    contact: buildContactSettings(models, domains),
     limits: sendingLimitsSchema.strip().parse(models.contact.settings),
   };
 }
@@ -138,21 +138,18 @@ function usesEmailedCodes(models: ReadModels, domains: readonly string[]): boole
     .flatMap(({ passes }) => passes.flatMap((pass) => pass.actions));
   return (
     actions.some((action) => getSignInMethods(action)?.includes('email')) ||
-    'contact' in buildContactSettings(models, domains)
+    buildContactSettings(models, domains) !== undefined
   );
 }
 
-function buildContactSettings(
-  models: ReadModels,
-  domains: readonly string[],
-): Pick<SharedSettings, 'contact'> {
+function buildContactSettings(models: ReadModels, domains: readonly string[]): SharedSettings['contact'] {
   const pages = domains.flatMap((domain) => {
     const labels = models.contact.listMailboxes(domain).map(({ label }) => label);
     const host = labels.length > 0 && URL.parse(getWebmailUrl(models, domain) ?? '')?.hostname;
     return host ? [{ domain, host, labels }] : [];
   });
   const { uploadLinks } = models.contact.settings;
-  return pages.length > 0 || uploadLinks ? { contact: { pages, uploadLinks } } : {};
+  return pages.length > 0 || uploadLinks ? { pages, uploadLinks } : undefined;
 }
 
 /** Groups the domains by template, so that a logo is sent only once. */

@@ -1,6 +1,7 @@
 /** Requests the second proof of delivery, which states when a message was first opened in webmail. */
 
 import { hash } from 'node:crypto';
+import type { DeliveryStatement } from '#domain/mail/delivery-proof.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { parseItemSpoolId } from '#node/partners/webmail/protocol/delivery.ts';
 import type { MessageMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
@@ -25,12 +26,12 @@ export async function requestOpeningProof(
   if (evidence === undefined || recipient === undefined) return;
   const item = pdf?.item ?? note.item;
   if (!(await recordOpening(ports, { ...note, item, about: metadata }))) return;
-  const delivery = {
+  const delivery: DeliveryStatement['delivery'] = {
     kind: 'webmail',
     storedAt: null,
     firstOpenedAt: new Date(note.atMs).toISOString(),
-    ...(note.signIn?.length ? { signInMethods: note.signIn } : {}),
-  } as const;
+    signInMethods: note.signIn?.length ? note.signIn : undefined,
+  };
   const request = {
     evidence,
     recipients: [],

@@ -110,7 +110,7 @@ export async function applySenderRequest(
         ...receipt,
         id: `${request.id} ${item}`,
         ...earlierResult,
-        ...(mailbox && { copy: { item, mailbox } }),
+        copy: mailbox ? { item, mailbox } : undefined,
       });
     }
   }

@@ -19,10 +19,11 @@ import {
   type CodeHandlerPorts,
   codeTraceFields,
   emailCode,
+  flagIfUnknown,
+  isAccountUnknown,
   MIN_RESPONSE_MS,
   releaseMailboxKey,
   resolveCodeChannel,
-  unknownAccountFlag,
 } from './serve-codes.ts';
 import { defineHandler, type RequestHandler } from './serve-requests.ts';
 
@@ -39,17 +40,17 @@ export function addressCodeHandlers(ports: Ports): RequestHandler[] {
   return [
     defineHandler(SEND_ADDRESS_CODE, async ({ language, ...params }) => {
       await requireWritableLog(ports);
-      const flag = unknownAccountFlag(ports, params.message?.mailbox ?? '');
+      const isUnknown = isAccountUnknown(ports, params.message?.mailbox ?? '');
       sendCode(ports, params, language).catch(logFailure); // Not awaited, since it takes longer if a code is sent.
       await sleep(MIN_RESPONSE_MS);
-      return flag;
+      return flagIfUnknown({}, isUnknown);
     }),
 
     defineHandler(VERIFY_ADDRESS_CODE, async ({ code, ...params }) => {
       await requireWritableLog(ports);
-      const flag = unknownAccountFlag(ports, params.message?.mailbox ?? '');
+      const isUnknown = isAccountUnknown(ports, params.message?.mailbox ?? '');
       const [verdict] = await Promise.all([checkCode(ports, params, code), sleep(MIN_RESPONSE_MS)]);
-      return { ...verdict, ...flag };
+      return flagIfUnknown(verdict, isUnknown);
     }),
   ];
 }
@@ -62,7 +63,7 @@ async function requireWritableLog({ ledger }: Ports): Promise<void> {
 
 /** Null unless the gateways have granted emailed codes for this message to this address. */
 async function resolveAddressChannel(ports: Ports, { address, message }: AddressParams) {
-  // Checked along with `unknownAccountFlag`, so that only one gateway sends or verifies the code.
+  // Checked along with `isAccountUnknown`, so that only one gateway sends or verifies the code.
   if (message === null || !ports.models.webmail.findAccountByName(message.mailbox)) return null;
   const linkKey = await ports.pdfKeys.signInSecret({ purpose: 'links' });
   // The card is the message's metadata, encrypted with the token of its link.

@@ -67,7 +67,8 @@ export async function findGrantAccount(
 export const codeHandlers = (ports: CodeHandlerPorts): RequestHandler[] => [
   defineHandler(SEND_CODE, async ({ grant, method, language, item = '' }) => {
     const channel = await resolveCodeChannel(ports, grant, method);
-    if (!channel) return { kind: 'failed', ...(await unknownChannelFlag(ports, grant, method)) } as const;
+    if (!channel)
+      return flagIfUnknown({ kind: 'failed' } as const, await isChannelUnknown(ports, grant, method));
     const issued = await issueCode(ports, channel.subject);
     if (issued.kind === 'wait') return issued;
     const traceFields = codeTraceFields(grant, channel.account, item);
@@ -84,17 +85,17 @@ export const codeHandlers = (ports: CodeHandlerPorts): RequestHandler[] => [
 
   defineHandler(VERIFY_CODE, async ({ grant, method, code }): Promise<Verdict> => {
     const channel = await resolveCodeChannel(ports, grant, method);
-    if (!channel) return { kind: 'expired', ...(await unknownChannelFlag(ports, grant, method)) };
+    if (!channel) return flagIfUnknown({ kind: 'expired' }, await isChannelUnknown(ports, grant, method));
     const kind = await verifyCode(ports, channel.subject, code);
     return kind === 'correct' ? releaseMailboxKey(ports, channel.account, method) : { kind };
   }),
 
   defineHandler(VERIFY_SHORT_PASSWORD, async ({ mailbox, password, stored }) => {
-    const flag = unknownAccountFlag(ports, mailbox); // Now, because the account may arrive during the pause.
+    const isUnknown = isAccountUnknown(ports, mailbox); // Now, because the account may arrive during the pause.
     const checking =
       mailbox === '' ? checkNewerPassword(ports, stored, password) : checkPassword(ports, mailbox, password);
     const [verdict] = await Promise.all([checking, sleep(MIN_RESPONSE_MS)]);
-    return { ...verdict, ...flag };
+    return flagIfUnknown(verdict, isUnknown);
   }),
 ];
 
@@ -102,19 +103,18 @@ export const codeHandlers = (ports: CodeHandlerPorts): RequestHandler[] => [
  * Flags an unknown account. Only then may the caller try another gateway, because one without a majority would still
  * accept a password that has been reset.
  */
-export const unknownAccountFlag = ({ models }: CodeHandlerPorts, mailbox: string): object =>
-  mailbox === '' || models.webmail.findAccountByName(mailbox) ? {} : UNKNOWN_ACCOUNT;
+export const flagIfUnknown = <Result extends object>(result: Result, isUnknown: boolean): Result =>
+  isUnknown ? { ...result, ...UNKNOWN_ACCOUNT } : result;
 
-/** Also flags an open account that has never had a mobile number: a gateway that works offline may have stored one. */
-async function unknownChannelFlag(
-  ports: CodeHandlerPorts,
-  grant: Grant,
-  method: CodeMethod,
-): Promise<object> {
+export const isAccountUnknown = ({ models }: CodeHandlerPorts, mailbox: string): boolean =>
+  mailbox !== '' && !models.webmail.findAccountByName(mailbox);
+
+/** Also true of an open account that has never had a mobile number: a gateway that works offline may have stored one. */
+async function isChannelUnknown(ports: CodeHandlerPorts, grant: Grant, method: CodeMethod): Promise<boolean> {
   const account = method === 'sms' ? await findGrantAccount(ports, grant) : null;
-  if (!account) return unknownAccountFlag(ports, grant.mailbox);
+  if (!account) return isAccountUnknown(ports, grant.mailbox);
   const history = await ports.ledger.readStream(phoneNumberStream(account.address));
-  return history.length === 0 ? UNKNOWN_ACCOUNT : {};
+  return history.length === 0;
 }
 
 /** Where a code goes. A code for a number that has since been replaced is no longer valid. */

@@ -112,7 +112,7 @@ export function createWorkerPool<J, R, Port = unknown>(
       workerData: options.workerData,
       resourceLimits: {
         maxOldGenerationSizeMb: options.memoryMb,
-        ...(options.youngMb && { maxYoungGenerationSizeMb: options.youngMb }),
+        maxYoungGenerationSizeMb: options.youngMb || undefined,
       },
     });
     const post = batchPerTick<ToWorker>((messages) => worker.postMessage(messages));
@@ -159,7 +159,7 @@ export function createWorkerPool<J, R, Port = unknown>(
         kind: 'deferred',
         reason,
         isUncertain,
-        ...(mayBePermanent && { mayBePermanent }),
+        mayBePermanent,
       });
     } else if ('failed' in message) {
       slot.jobs.get(message.failed)?.({ kind: 'crashed', reason: message.reason });

@@ -1,7 +1,7 @@
 /** Carries out the plan of the initial setup. Each part is changed through its own service, so that its validation applies. */
 
 import { randomUUID } from 'node:crypto';
-import { isDeepStrictEqual } from 'node:util';
+import { isSameJson } from '#domain/kernel/canonical-json.ts';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
@@ -51,8 +51,7 @@ function toRefusal({ code, name, detail, text }: Finding): AdminRefusal {
 async function publishRuleSet({ policy }: ApplyPlanDeps, ruleSet: RuleSet, actor: Actor): Promise<void> {
   const { draft, version } = await policy.state();
   if (draft === null) await policy.saveDraft({ book: ruleSet, version }, withNewRequestId(actor));
-  else if (!isDeepStrictEqual(draft.book, ruleSet))
-    throw new AdminRefusal('not-allowed', 'setup.draftExists');
+  else if (!isSameJson(draft.book, ruleSet)) throw new AdminRefusal('not-allowed', 'setup.draftExists');
   await policy.publish({ version: draft === null ? version + 1 : version }, withNewRequestId(actor));
 }
 

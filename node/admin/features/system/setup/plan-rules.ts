@@ -1,7 +1,7 @@
 /** Plans the setup's changes to the published rules. In field names, `book` is a rule set or its template. */
 
-import { isDeepStrictEqual } from 'node:util';
 import type { Answers, FirstRun } from '#domain/admin/setup/first-run.ts';
+import { isSameJson } from '#domain/kernel/canonical-json.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { isDemoRule, withoutDemoRules } from '#domain/policy/templates/demo-rules.ts';
 import { withRetainedContent } from '#domain/policy/templates/retained-content.ts';
@@ -48,15 +48,13 @@ export function planRules(
     return { ...UNCHANGED, ruleSet, removesDemoRules: ruleSet !== null };
   }
   const answeredRuleSet = published ? withRetainedContent(generated, published.book) : generated;
-  if (isDeepStrictEqual(answeredRuleSet, published?.book)) return UNCHANGED;
+  if (published && isSameJson(answeredRuleSet, published.book)) return UNCHANGED;
   const areInitialRules = !published || previousPosition === null;
   if (areInitialRules) return { ...UNCHANGED, ruleSet: answeredRuleSet };
   if (!settings.tryOut && published.by !== 'system' && published.atMs > rulesAnsweredAt)
     return { ...UNCHANGED, findings: [createFinding('rules-kept')] };
   const replacedRuleNames = published.book.rules
-    .filter(
-      (rule) => !isDemoRule(rule) && !answeredRuleSet.rules.some((other) => isDeepStrictEqual(other, rule)),
-    )
+    .filter((rule) => !isDemoRule(rule) && !answeredRuleSet.rules.some((other) => isSameJson(other, rule)))
     .map(({ name }) => `“${name}”`);
   const findings =
     replacedRuleNames.length > 0 ? [createFinding('rules-replaced', replacedRuleNames.join(', '))] : [];

@@ -60,7 +60,7 @@ function digestParts(octets: Octets, { texts, files, alternatives }: Parts): Par
   const shorten = (text: string): string => text.slice(0, NAME_CHARS_MAX).toWellFormed();
   const describe = (part: MimeEntity): ContentDigest & { isAlternative?: true } => ({
     ...digest(decodedBody(octets, part)),
-    ...(alternatives?.has(part) && { isAlternative: true }),
+    isAlternative: alternatives?.has(part) || undefined,
   });
   return {
     texts: listedTexts.map((part) => ({ type: shorten(part.contentType.value), ...describe(part) })),

@@ -65,7 +65,7 @@ function unpack({ octets, entity }: MailContent, insideSignatures: boolean): Unp
   if (!parsed)
     return { mail, notes: ['winmail.dat was not unpacked: it has too many parts'], hasUnreadable: true };
   const { outlookOnly, notes, hasUnreadable } = result;
-  return { mail: { ...parsed, ...(outlookOnly && { outlookOnly }) }, notes, hasUnreadable };
+  return { mail: outlookOnly ? { ...parsed, outlookOnly } : parsed, notes, hasUnreadable };
 }
 
 /** Outlook may wrap a signed or encrypted message in `winmail.dat`. Returns the inner message in that case. */
@@ -84,11 +84,11 @@ export function listFilesAndContainers(packed: MailContent): MailFacts['attachme
     [...walkEntities(entity)].filter(isWinmail);
   return [
     ...collectAttachmentFacts(mail.octets, mail.entity, new Set(findContainers(mail))),
-    ...findContainers(packed).map((file) => ({
+    ...findContainers(packed).map((file): MailFacts['attachments'][number] => ({
       name: getFileName(file),
       type: file.contentType.value,
       isPackage: true,
-      ...(hasUnreadable && { isOpaque: true }),
+      isOpaque: hasUnreadable || undefined,
     })),
   ];
 }
@@ -120,7 +120,7 @@ export function unpackCopy(
   const { mail, notes } = unpackForDelivery(version);
   const wasUnpacked = mail.entity !== version.entity;
   const allNotes = [...(version.notes ?? []), ...notes];
-  return { ...version, ...mail, notes: allNotes, ...(wasUnpacked && { isWinmailUnpacked: true }) };
+  return { ...version, ...mail, notes: allNotes, isWinmailUnpacked: wasUnpacked || undefined };
 }
 
 export const hasWinmail = ({ entity }: MailContent): boolean => [...walkEntities(entity)].some(isWinmail);

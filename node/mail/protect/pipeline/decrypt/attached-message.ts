@@ -61,10 +61,9 @@ export async function decryptAttachedMessage(
     const stillProtected = undecrypted.length > 0 ? unprocessed : findProtectedParts(part);
     return { layers: undecrypted, content: null, unprocessed: stillProtected };
   }
-  const flags = (safe.disarmed ?? content?.disarmed) && { disarmed: true as const };
   return {
     layers: markSignedInside(layers).map(asPartialLayer),
-    content: { ...rebuilt, ...flags },
+    content: { ...rebuilt, disarmed: (safe.disarmed ?? content?.disarmed) ? true : undefined },
     unprocessed,
     innerSigner: findInnerSigner(layers),
   };

@@ -16,7 +16,6 @@ import { restoreHeader } from '#domain/mail/headers/header-restoration.ts';
 import { findSubjectMarkers } from '#domain/mail/headers/subject-markers.ts';
 import { isDecryptionRetryRequest } from '#domain/mail/retry-decryption.ts';
 import type { ClassifiedMail, DecryptedMail, MessageVersion } from '#domain/mail/stages.ts';
-import type { Conversions } from '#domain/mail/status/conversions.ts';
 import type { LayerReport } from '#domain/mail/structure/verdict.ts';
 import {
   asUndecrypted,
@@ -186,11 +185,9 @@ function buildVersion(
     // A next hop without BINARYMIME could not accept a signed binary part.
     const isBinary = message.header.envelope.body === 'BINARYMIME';
     const encoded = isBinary ? normaliseLineEndings(message, scratch, false) : null;
-    return {
-      ...asReceived,
-      ...(encoded?.signatureRemoved && { ...encoded, isUnwrapped: true }),
-      verdict: withFromMismatch(layerVerdict, innerFrom, signers),
-    };
+    const verdict = withFromMismatch(layerVerdict, innerFrom, signers);
+    if (encoded?.signatureRemoved) return { ...asReceived, ...encoded, isUnwrapped: true, verdict };
+    return { ...asReceived, verdict };
   }
   const { octets, entity } = unwrapped.content;
   // Inner fields replace outer ones only as RFC 9788 specifies.
@@ -221,29 +218,27 @@ function buildVersion(
       : readable.mail;
   const safe = sanitised && disarmIfUnauthenticated(sanitised, layers, scratch, isWinmail);
   const parsed = safe && withOutsideText(safe, unprotectedTexts);
+  if (!parsed) return { ...asReceived, verdict: computeVerdict(layers.map(asUndecrypted), unprocessed) };
   const coversHeader = restored.scheme === 'hp' || restored.scheme === 'wrapped';
-  const notes = readable.notes.length > 0 && { notes: readable.notes, isWinmailUnpacked: true };
-  const hidesSubject = parsed !== null && wasSubjectHidden(message.entity, parsed.entity, layers);
   const isSigned = verdict.signature === 'valid' || verdict.signature === 'gateway';
   const subjectMarkers =
     (restored.hasSubject || coversHeader) &&
     findSubjectMarkers(message.entity.header, restored.payload.header, isSigned);
-  const flags = {
-    ...(coversHeader && { coversHeader }),
-    ...(hidesSubject && { hidesSubject }),
-    ...(subjectMarkers && { subjectMarkers }),
-    ...notes,
-  };
   const isUnsigned =
     restoredMessage?.signatureRemoved || layers.some((layer) => layer.kind === 'signed' && layer.converted);
-  const disarmed = parsed?.disarmed ?? unwrapped.content.disarmed;
-  const conversions: Conversions = {
-    ...(disarmed && { disarmed }),
-    ...(unwrapped.content.decryptedFiles && { decryptedFiles: unwrapped.content.decryptedFiles }),
-    ...(isUnsigned && { signatureRemoved: true }),
+  return {
+    ...parsed,
+    disarmed: parsed.disarmed ?? unwrapped.content.disarmed,
+    decryptedFiles: unwrapped.content.decryptedFiles,
+    signatureRemoved: isUnsigned ? true : undefined,
+    verdict,
+    isUnwrapped: true,
+    coversHeader: coversHeader || undefined,
+    hidesSubject: wasSubjectHidden(message.entity, parsed.entity, layers) || undefined,
+    subjectMarkers: subjectMarkers || undefined,
+    notes: wasUnpacked ? readable.notes : undefined,
+    isWinmailUnpacked: wasUnpacked || undefined,
   };
-  if (parsed) return { ...parsed, ...conversions, verdict, isUnwrapped: true, ...flags };
-  return { ...asReceived, verdict: computeVerdict(layers.map(asUndecrypted), unprocessed) };
 }
 
 /** Whether the subject was hidden. A relay may have prefixed a tag to a visible one, hence the substring test. */
@@ -277,7 +272,7 @@ function normaliseLineEndings(
   const encoded = parseContentChunks(form.chunks, scratchFolder);
   const originals = form.unsigned.map((entity) => ({ octets: message.octets, entity }));
   const whole = encoded && withSignedOriginals(encoded, originals);
-  return whole && { ...whole, ...(originals.length > 0 && { signatureRemoved: true }) };
+  return whole && originals.length > 0 ? { ...whole, signatureRemoved: true } : whole;
 }
 
 /** A hash for deduplicating versions with the same bytes and verdict. */

@@ -40,7 +40,7 @@ export function disarmContent(
   let parsed = parseContentChunks(result.chunks, scratchFolder);
   if (parsed && result.originals.length > 0)
     parsed = parseContent(attachFiles(parsed.octets, parsed.entity, result.originals, newBoundary));
-  return parsed && { ...message, ...parsed, ...(result.isAltered && { disarmed: true }) };
+  return parsed && { ...message, ...parsed, disarmed: result.isAltered || message.disarmed };
 }
 
 /** Records that a signature proves the plaintext unchanged, before that signature is reported as partial. */

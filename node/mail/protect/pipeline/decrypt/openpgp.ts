@@ -307,5 +307,5 @@ export function asPartialLayer(layer: LayerReport): LayerReport {
   if (layer.problem === 'revocation-unknown')
     return { ...markRevocationUnchecked(layer), whole: false, problem: 'part-only' };
   const problem = layer.outcome === 'not-verified' ? layer.problem : 'part-only';
-  return { ...layer, whole: false, outcome: 'not-verified', ...(problem ? { problem } : {}) };
+  return { ...layer, whole: false, outcome: 'not-verified', problem };
 }

@@ -110,8 +110,8 @@ export function layOutParts(
   return (
     result && {
       ...result,
-      ...(disarmed && { disarmed }),
-      ...(decryptedFiles.length > 0 && { decryptedFiles }),
+      disarmed: disarmed || undefined,
+      decryptedFiles: decryptedFiles.length > 0 ? decryptedFiles : undefined,
     }
   );
 }

@@ -98,8 +98,9 @@ export function bindSignatureToSender(layer: SignedLayer, { from, sender }: Unwr
   const first = addresses[matchIndex];
   const orderedAddresses =
     first === undefined ? addresses : [first, ...addresses.filter((_, i) => i !== matchIndex)];
-  const boundLayer = {
-    ...(matchIndex < 0 || from === null ? withoutUnconfirmed(layer) : layer),
+  const checkedLayer = matchIndex < 0 || from === null ? withoutUnconfirmed(layer) : layer;
+  const boundLayer: SignedLayer = {
+    ...checkedLayer,
     signer: { ...layer.signer, addresses: orderedAddresses },
   };
   // Even with the missing CA certificate, this would not be the sender's signature.
@@ -111,7 +112,7 @@ export function bindSignatureToSender(layer: SignedLayer, { from, sender }: Unwr
   const mismatch = isNamedGateway ? 'gateway-not-trusted' : 'address-mismatch';
   const problem = from === null ? 'from-ambiguous' : mismatch;
   const onBehalf = from !== null && matchIndex >= 0;
-  return { ...boundLayer, outcome: 'not-verified', problem, ...(onBehalf ? { onBehalf } : {}) };
+  return { ...boundLayer, outcome: 'not-verified', problem, onBehalf: onBehalf || layer.onBehalf };
 }
 
 /** For a signature that would not be the sender's even if its key were trusted. */

@@ -16,6 +16,7 @@ import { decryptEnvelopedData } from '#node/formats/crypto/cms/open-envelope.ts'
 import { readSigned, type SignedReport } from '#node/formats/crypto/cms/read-signed.ts';
 import type { RecipientCache } from '#node/formats/crypto/cms/recipient-cache.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
+import type { SignerQuery } from '#node/pki/validation/port.ts';
 import { ciphertextDigest } from '../content/ciphertexts.ts';
 import type { MailContent } from '../content/content.ts';
 import { hasSmimeMessageFileName } from '../content/protected-part.ts';
@@ -73,8 +74,8 @@ async function decryptEnveloped(
     weak: report.weak,
     authenticated: report.authenticated,
     outcome,
-    ...(reason ? { reason } : {}),
-    ...(report.unknownMethod ? { unknownMethod: report.unknownMethod } : {}),
+    reason: reason || undefined,
+    unknownMethod: report.unknownMethod || undefined,
   });
   const notDecrypted = (outcome: 'no-key' | 'failed', reason: string | null): LayerResult => {
     report.content?.close();
@@ -150,12 +151,12 @@ async function evaluateSignature(report: SignedReport, context: UnwrapContext): 
   let isIssuerUnknown = false;
   const timeStamp = signer ? await verifyTimeStamps(signer, context) : null;
   if (signer?.certificate) {
-    const request = {
+    const trustedAtMs = timeStamp?.outcome === 'valid' ? timeStamp.atMs : null;
+    const request: SignerQuery = {
       certificate: signer.certificate.der,
       extraCertificates: report.certificates,
-      ...(timeStamp?.outcome === 'valid'
-        ? ({ atMs: timeStamp.atMs, hasTrustedTimeStamp: true } as const)
-        : { atMs: context.atMs }),
+      atMs: trustedAtMs ?? context.atMs,
+      hasTrustedTimeStamp: trustedAtMs === null ? undefined : true,
     };
     const response = await validateSigner(context.ports.callMain, request, context.validationRevision);
     const fromDomain = context.from === null ? null : getDomain(context.from);
@@ -169,7 +170,7 @@ async function evaluateSignature(report: SignedReport, context: UnwrapContext): 
     identity = {
       ...response.identity,
       claimedAtMs: signer.signingTimeMs,
-      ...(isGateway && fromDomain !== null && { gatewayOf: fromDomain }),
+      gatewayOf: isGateway && fromDomain !== null ? fromDomain : undefined,
     };
     const isWeak = signer.weak.some(isWeakDigest);
     isIssuerUnknown = problem === null && !isGateway && !isWeak && response.isIssuerUnknown === true;
@@ -183,11 +184,11 @@ async function evaluateSignature(report: SignedReport, context: UnwrapContext): 
       algorithms: signer?.algorithms ?? [],
       weak: signer?.weak ?? [],
       outcome: problem === null ? 'valid' : 'not-verified',
-      ...(problem ? { problem } : {}),
-      ...(isIssuerUnknown && problem === 'not-trusted' && { unconfirmed: 'issuer-unknown' }),
+      problem: problem ?? undefined,
+      unconfirmed: isIssuerUnknown && problem === 'not-trusted' ? 'issuer-unknown' : undefined,
       signer: identity,
       whole: true,
-      ...(timeStamp && { timeStamp }),
+      timeStamp: timeStamp ?? undefined,
     },
     context,
   );
@@ -206,7 +207,7 @@ async function evaluateSignature(report: SignedReport, context: UnwrapContext): 
       certificate: identity?.fingerprint ?? '',
       signedAtMs: signer.signingTimeMs,
       replyCertificate: pickReplyCertificate(signer, report.certificates, context.from),
-      ...(untrusted && { untrustedSigner: untrusted.der }),
+      untrustedSigner: untrusted?.der,
       messageRef: context.messageRef,
     });
   }

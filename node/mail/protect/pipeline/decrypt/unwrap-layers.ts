@@ -89,11 +89,8 @@ function downgradeOuterSignature(outer: LayerReport, inner: readonly LayerReport
   const encrypted = inner.filter((layer) => layer.kind === 'encrypted');
   if (encrypted.some((layer) => layer.whole !== false)) {
     const { onBehalf: _, ...rest } = outer;
-    return {
-      ...(outer.problem === 'revocation-unknown' ? markRevocationUnchecked(rest) : rest),
-      outcome: 'not-verified',
-      problem: 'around-encryption',
-    };
+    const layer = outer.problem === 'revocation-unknown' ? markRevocationUnchecked(rest) : rest;
+    return { ...layer, outcome: 'not-verified', problem: 'around-encryption' };
   }
   return encrypted.some((layer) => layer.outcome === 'opened') ? asPartialLayer(outer) : outer;
 }

@@ -16,7 +16,7 @@ import {
   NOTICE_HEADER,
   reportDomain,
 } from '#domain/mail/notices/notice.ts';
-import type { OutgoingNotice, ParsedMail } from '#domain/mail/stages.ts';
+import type { OutgoingNotice, ParsedMail, QuarantinedRecipient } from '#domain/mail/stages.ts';
 import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
@@ -77,11 +77,17 @@ async function enqueueReply(
     copies.push(...recipients.flatMap((recipient) => recipient.copies));
   }
   const { recipients } = header.envelope;
-  const quarantine = end.kind === 'hold' && {
-    reason: end.reason,
-    waitsFor: [],
-    ...(end.byRule && rule && { rule }),
-  };
+  const quarantined =
+    end.kind === 'hold'
+      ? recipients.map(
+          (recipient): QuarantinedRecipient => ({
+            recipient,
+            reason: end.reason,
+            waitsFor: [],
+            rule: end.byRule && rule ? rule : undefined,
+          }),
+        )
+      : [];
   const queued = await enqueueMessage(
     {
       ...request.mail,
@@ -91,7 +97,7 @@ async function enqueueReply(
       floors: new Map(),
       outgoing: [],
       bounced: [],
-      quarantined: quarantine ? recipients.map((recipient) => ({ recipient, ...quarantine })) : [],
+      quarantined,
       notices,
       externalSender: null,
       domainOwners: facts.domainOwners,
@@ -109,7 +115,7 @@ async function enqueueReply(
     ruleBookPosition: policy.position,
     verdict: (results.find(({ copy }) => !copy) ?? results[0])?.message?.version.verdict ?? NO_PROTECTION,
     recipients: queued.recipients.map((recipient) => ({ ...recipient, copies })),
-    ...(queued.reports.length > 0 && { reports: queued.reports }),
+    reports: queued.reports.length > 0 ? queued.reports : undefined,
     stages: [],
   };
 }
@@ -186,7 +192,7 @@ async function processRequest(
   if (quarantined) {
     const { rule } = quarantined;
     return {
-      end: { kind: 'hold', reason: quarantined.reason, ...(quarantined.byRule && { byRule: true }) },
+      end: { kind: 'hold', reason: quarantined.reason, byRule: quarantined.byRule || undefined },
       rule,
       reasons: rule === null ? reasons : [...reasons, reason('step.rule', { rule })],
       results,

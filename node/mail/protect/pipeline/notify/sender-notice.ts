@@ -248,13 +248,13 @@ function toRecipientOutcome(
     const mailboxPassword = mailbox && describeMailboxPassword(mailbox);
     return {
       kind: quarantined ? 'held' : 'returned',
-      ...(pdfPassword?.kind === 'disclosed' && { futurePassword: pdfPassword }),
-      ...(mailboxPassword?.kind === 'disclosed' && { futureMailboxPassword: mailboxPassword }),
+      futurePassword: pdfPassword?.kind === 'disclosed' ? pdfPassword : undefined,
+      futureMailboxPassword: mailboxPassword?.kind === 'disclosed' ? mailboxPassword : undefined,
     };
   }
   const outgoingCopy = copies.find(({ copy }) => copy.deliverTo === recipient) ?? copies.at(-1);
   if (!outgoingCopy) return { kind: 'deleted' };
-  const files = outgoingCopy.copy.linksFiles && mailbox ? { files: describeMailboxPassword(mailbox) } : {};
+  const linkedFiles = outgoingCopy.copy.linksFiles && mailbox ? describeMailboxPassword(mailbox) : null;
   const isWithPdf = copies.some(({ copy }) => filesUsePdfPassword(copy)) && pdf?.mailbox !== undefined;
   const signIn =
     outgoingCopy.copy.linksFiles || outgoingCopy.copy.protection.encrypt === 'webmail'
@@ -263,12 +263,9 @@ function toRecipientOutcome(
   const codes = signIn.includes('password') ? signIn.filter((method) => method !== 'password') : [];
   return {
     ...toDeliveryOutcome(outgoingCopy, message, pdf, mailbox),
-    ...(mailbox && { codes }),
-    ...(isWithPdf && { files: { kind: 'pdf' } }),
-    ...files,
-    ...(hasUntrustedKey(outgoingCopy.copy, message.recipientFacts.get(recipient)) && {
-      hasUntrustedKey: true,
-    }),
+    codes: mailbox ? codes : undefined,
+    files: linkedFiles ?? (isWithPdf ? { kind: 'pdf' } : undefined),
+    hasUntrustedKey: hasUntrustedKey(outgoingCopy.copy, message.recipientFacts.get(recipient)),
   };
 }
 

@@ -27,7 +27,7 @@ export function splitRemainingRecipients(
     const skipped = skippedRules(priorProgress.sentIds, addresses);
     const pastRules = [...new Set([...(header.pastRules ?? []), ...skipped])];
     const envelope = { ...header.envelope, recipients };
-    return { ...header, ...(skipped.length > 0 && { pastRules }), envelope };
+    return { ...header, pastRules: skipped.length > 0 ? pastRules : header.pastRules, envelope };
   };
   return { remaining: buildHeader(false), bounced: buildHeader(true) };
 }

@@ -94,8 +94,8 @@ export async function requestPdfPasswords(
     access.set(recipient, {
       response: { ...response, online },
       password,
-      ...(mailbox && { mailbox }),
-      ...(account?.kind === 'ready' && { account }),
+      mailbox: mailbox ?? undefined,
+      account: account?.kind === 'ready' ? account : undefined,
     });
   }
   return access;

@@ -34,16 +34,16 @@ export function withoutSignatures(version: MessageVersion): MessageVersion {
   const content = unwrap(entity, removal);
   const body = buildBody(content, removal);
   if (removal.wrappers.length === 0) return version;
-  const { header, ...markers } = buildMessageHeader(version, content);
+  const { header, subjectMarkers = version.subjectMarkers } = buildMessageHeader(version, content);
   const unsigned = parseContent(joinOctets([header, ...body]));
   const notes = [...(version.notes ?? []), reason('step.signatureRemoved')];
   const needsOriginal =
     hasUncheckedSignature(verdict) ||
     hasInvalidLayer(verdict) ||
     removal.wrappers.some((wrapper) => hasOtherContent(octets, wrapper));
-  if (!needsOriginal) return { ...withContent(version, unsigned), ...markers, notes };
+  if (!needsOriginal) return { ...withContent(version, unsigned), subjectMarkers, notes };
   const withOriginal = withContent(version, unsigned && withSignedOriginals(unsigned, [version]));
-  return { ...withOriginal, ...markers, notes, signatureRemoved: 'unwrapped' };
+  return { ...withOriginal, subjectMarkers, notes, signatureRemoved: 'unwrapped' };
 }
 
 function unwrap(entity: MimeEntity, removal: Removal): MimeEntity {
@@ -65,7 +65,7 @@ function buildMessageHeader(
     return { header: joinOctets([toOctets(messageFields(entity)), buildHeader(content)]) };
   const header = toOctets(Buffer.concat([restored.fields, asciiBytes('\r\n')]));
   const subjectMarkers = findSubjectMarkers(entity.header, content.header, true);
-  return { header, ...(subjectMarkers && { subjectMarkers }) };
+  return { header, subjectMarkers: subjectMarkers ?? undefined };
 }
 
 const buildHeader = (content: MimeEntity): Octets =>

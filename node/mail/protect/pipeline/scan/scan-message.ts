@@ -29,7 +29,7 @@ export async function scanMessage(
   { scanners, ...ports }: ScanPorts,
 ): Promise<ScanResult> {
   if (scanners.length === 0) throw new ScanPendingError('no scanner is configured');
-  let result: ScanResult = { scanners: [], ...(unscannable && { unscannable }) };
+  let result: ScanResult = unscannable ? { scanners: [], unscannable } : { scanners: [] };
   let failure: string | null = null;
   let isUnsure = true; // Until a scanner reports a message as definitely clean.
 
@@ -55,14 +55,14 @@ export async function scanMessage(
       result = {
         ...result,
         scanners: [...result.scanners.filter((other) => other !== name), ...(name ? [name] : [])],
-        ...(response.kind === 'unscannable' && { unscannable: response.cause }),
-        ...(response.isSpam && isOriginal && { isSpam: true }),
       };
+      if (response.kind === 'unscannable') result = { ...result, unscannable: response.cause };
+      if (response.isSpam && isOriginal) result = { ...result, isSpam: true };
       if (response.kind === 'infected') return { ...result, virus: response.virus };
     }
   if (failure !== null) throw new ScanPendingError(failure);
   if (hasVirusScanner && !messages.every((message) => checkedMessages.has(message)))
-    return { unscannable: 'skipped', ...result };
+    return { ...result, unscannable: result.unscannable ?? 'skipped' };
   return isUnsure && !result.unscannable ? { ...result, isUnsure } : result;
 }
 

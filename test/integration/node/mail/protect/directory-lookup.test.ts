@@ -93,9 +93,10 @@ describe('an on-demand directory lookup', () => {
       'x)(cn=*@example.org',
     ]);
     const known = { attributes: { title: ['Nurse'], roomNumber: ['7'] }, groups: ['Clinic', 'Nurses'] };
-    assert.deepEqual(people.getUserFacts(zoe), known);
-    assert.deepEqual(people.getUserFacts('nobody@example.org'), { attributes: {}, groups: [] });
-    assert.deepEqual(people.getUserFacts('x)(cn=*@example.org'), { attributes: {}, groups: [] });
+    assert.deepEqual(people.getUserFacts(zoe), { ...known, unknown: undefined });
+    const unlisted = { attributes: {}, groups: [], unknown: undefined };
+    assert.deepEqual(people.getUserFacts('nobody@example.org'), unlisted);
+    assert.deepEqual(people.getUserFacts('x)(cn=*@example.org'), unlisted);
     const asked = searches.filter(({ filter }) => filter.includes('(mail='));
     assert.equal(asked.length, 1);
   });
@@ -117,7 +118,11 @@ describe('an on-demand directory lookup', () => {
     );
     const { people } = stage([slapd.url], {}, place);
     await people.prefetch(['kim@example.org']);
-    assert.deepEqual(people.getUserFacts('kim@example.org'), { attributes: {}, groups: ['Board'] });
+    assert.deepEqual(people.getUserFacts('kim@example.org'), {
+      attributes: {},
+      groups: ['Board'],
+      unknown: undefined,
+    });
   });
 
   it('is repeated only when the cached result is old, and never made for external addresses', async () => {
