@@ -1,13 +1,13 @@
 /**
  * Relays certain messages from a cloud mail server unchanged, bypassing the rules: those that have already passed the
  * rules, and journal reports. Reports and automatic replies, which have no sender to bounce to, bypass the rules too,
- * unless they belong to a protected conversation or the rule set strips them.
+ * unless something could give them a floor (domain/policy/planning/floor.ts) or the rule set strips them.
  *
  * An incoming message counts as already processed only if it contains no forged status.
  */
 
 import { firstValue } from '#domain/formats/mime/header.ts';
-import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
+import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import {
   type CloudDestination,
   type CloudRouting,
@@ -19,6 +19,7 @@ import type { ClassifiedMail } from '#domain/mail/stages.ts';
 import { hasForgedTag, stripForgedFields } from '#domain/mail/status/forged-status.ts';
 import { hasGatewayStatus } from '#domain/mail/status/status.ts';
 import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
+import type { MailFacts } from '#domain/policy/facts.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { extractOnHoldParts } from '#node/cluster/shadow/protocol/progress.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
@@ -76,6 +77,13 @@ export async function passUnchanged(
   };
 }
 
+/** A message that comes back from the quarantine or a failed TLS connection keeps the protection of its first decision. */
+const wasDecided = ({ firstDecisions = [], tlsFailure, tlsRetries }: SpoolHeader): boolean =>
+  firstDecisions.length > 0 || tlsFailure !== undefined || tlsRetries !== undefined;
+
+const mayHaveFloor = (facts: MailFacts): boolean =>
+  Boolean(facts.conversation || facts.isVisitorReply || facts.repeatsHiddenSubject || facts.encryptionDemand);
+
 async function passThroughReason(
   { header, entity, facts }: ClassifiedMail,
   routing: CloudRouting,
@@ -86,14 +94,13 @@ async function passThroughReason(
   const { cloud } = session;
   if (!cloud) return null;
   const fields = entity.header;
-  if (envelope.sender === null && session.zone === 'inside') {
+  if (envelope.sender === null && session.zone === 'inside' && !wasDecided(header)) {
     // The templates name the archive in a rule instead of trusting this field.
     if (!stripAutomaticMessages && firstValue(fields, 'x-ms-journal-report') !== null)
       return 'a journal report';
     // A report that quotes a whole message may reveal content that was decrypted here, so the rules decide.
     const quotesOriginal = entity.children.some(({ contentType }) => contentType.value === 'message/rfc822');
-    const isExempt =
-      !stripAutomaticMessages && !facts.conversation && !facts.isVisitorReply && !facts.encryptionDemand;
+    const isExempt = !stripAutomaticMessages && !mayHaveFloor(facts);
     if (isExempt && facts.isBounce) return quotesOriginal ? null : 'a delivery report';
     if (isExempt && isAutomatic(fields)) return 'an automatic reply';
   }

@@ -35,12 +35,18 @@ const DELIVERY_REPORT = [
 ].join('\n');
 
 /** Why the message is relayed unchanged, or null if the rules decide. */
-async function bypassReason(ruleSet: RuleSet, text: string, conversationMarks = 0): Promise<string | null> {
+async function bypassReason(
+  ruleSet: RuleSet,
+  text: string,
+  conversationMarks = 0,
+  earlierRuns: Partial<SpoolHeader> = {},
+): Promise<string | null> {
   const cloud = { server: 'm365', by: 'tenant' };
   const header = {
     spoolId: 'mail',
     envelope: { sender: null, recipients: [{ address: OUTSIDER }], dsn: {} },
     session: { zone: 'inside', listener: 'cloud', receivedAtMs: 0, tls: null, cloud },
+    ...earlierRuns,
   } as unknown as SpoolHeader;
   const parsed = parseMail({ header, octets: toOctets(Buffer.from(text.replaceAll('\n', '\r\n'))) });
   assert.ok(parsed.kind === 'continue');
@@ -81,6 +87,14 @@ it('leaves an automatic message in a protected conversation to the rules of any 
     for (const marks of [CONVERSATION_MARK.encrypted, CONVERSATION_MARK.portal, CONVERSATION_MARK.visitor])
       for (const text of [AUTOMATIC_REPLY, DELIVERY_REPORT])
         assert.equal(await bypassReason(ruleSet, text, marks), null, `marks ${marks}: ${text}`);
+});
+
+it('leaves a message to the rules once they have decided to protect it', async () => {
+  const decision = { rule: 'strict', passes: [], encrypted: [{ encrypt: 'smime', headers: 'copied' }] };
+  const released = { firstDecisions: [{ recipients: [OUTSIDER], decision }] };
+  for (const earlierRuns of [released, { tlsFailure: 'the certificate has expired' }, { tlsRetries: 1 }])
+    for (const text of [JOURNAL_REPORT, AUTOMATIC_REPLY, DELIVERY_REPORT])
+      assert.equal(await bypassReason(WITHOUT_OPTION, text, 0, earlierRuns), null, text);
 });
 
 it('still relays the journal report of a protected conversation by default', async () => {
