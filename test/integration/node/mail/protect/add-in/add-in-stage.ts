@@ -16,6 +16,7 @@ import { serveAddInFiles } from '#node/partners/add-in/serve-files.ts';
 import { rejectCrossSitePosts } from '#node/partners/page-kit/http.ts';
 import { createPdfKeysClient } from '#node/pki/keys/client.ts';
 import { rejectUnknownMethod, withOverrides } from '#node/platform/ipc/port.ts';
+import { openMarkStore } from '#node/storage/conversations/mark-store.ts';
 import { addInClient } from '#test/support/gateway/add-in.ts';
 import { realParts } from '#test/support/node/admin/server/real-parts.ts';
 
@@ -26,6 +27,7 @@ export async function addInStage() {
   const real = await realParts();
   const { parts } = real;
   const pdfKeys = createPdfKeysClient(parts.layout);
+  const conversations = openMarkStore(parts.layout.conversations, parts.nowMs);
   const delivered: { recipients: string[]; zone: string; text: string }[] = [];
   /** What the simulated lookups return. */
   const world = {
@@ -36,6 +38,7 @@ export async function addInStage() {
   const ports: AddInPorts = {
     ...parts,
     pdfKeys,
+    conversations,
     node: 'gateway-1',
     hostname: 'gateway.example.org',
     directory: createDirectoryCache({
@@ -89,6 +92,7 @@ export async function addInStage() {
     async stop(): Promise<void> {
       await app.close();
       pdfKeys.close();
+      await conversations.close();
       await real.stop();
     },
   };

@@ -4,9 +4,10 @@ import { afterEach, beforeEach, describe, it } from 'node:test';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { ruleChoicesSchema, ruleSetFromChoices } from '#domain/policy/templates/rule-set-choices.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
-import { organisationDecider, organisationStream } from '#domain/users/organisation.ts';
+import { FIRST_ORGANISATION, organisationDecider, organisationStream } from '#domain/users/organisation.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { recordHiddenSubject } from '#node/mail/protect/requests/hidden-subjects.ts';
 import type { Draft } from '#node/partners/add-in/port.ts';
 import { EMPTY_DRAFT } from '#test/support/gateway/add-in.ts';
 import { root, userCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
@@ -80,6 +81,26 @@ it('lets other work run between the scenarios of a preview', async () => {
   });
   await preview({ encrypt: true, reply: true });
   assert.ok(turns >= 3, `${turns} turns`);
+});
+
+it('shows a lock for a subject that contains a hidden one', async () => {
+  await publishChoices({});
+  const draft = { to: [stranger], subject: 'About Jane Wombat HIV clinic' };
+  assert.equal(await results(draft), 'unencrypted');
+  const original = {
+    spoolId: 'original',
+    organisation: FIRST_ORGANISATION,
+    sender: alice,
+    recipients: [holder],
+  };
+  const hidden = {
+    ...original,
+    subject: 'Jane Wombat HIV clinic',
+    reach: 'everyone',
+    isRepeated: false,
+  } as const;
+  await recordHiddenSubject(stage.ports.conversations, hidden, Date.now());
+  assert.equal(await results(draft), 'pdf');
 });
 
 describe("under the wizard's rules", () => {
