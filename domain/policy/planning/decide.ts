@@ -14,6 +14,7 @@ import type { MailFacts, RecipientFacts } from '../facts.ts';
 import { reason } from '../reasons.ts';
 import type { CompiledRuleSet } from '../rules/compile.ts';
 import { portalCopyScan } from '../rules/scan-coverage.ts';
+import { belowFloorReason } from './below-floor.ts';
 import type { PlanContext } from './context.ts';
 import { allFailedLookups, withKeysAssumed } from './failed-lookups.ts';
 import { decidedFloor, type Floor, findShortfall, isInConversation, requiredProtection } from './floor.ts';
@@ -135,7 +136,7 @@ function planCopies(context: PlanContext, floor: Floor): RecipientPlan {
 function quarantineIfBelow(plan: RecipientPlan, floor: Floor): RecipientPlan {
   const shortfall = findShortfall(floor, plan);
   if (!shortfall) return plan;
-  const end: RecipientPlan['end'] = { kind: 'hold', reason: `below-floor-${shortfall.source}` };
+  const end: RecipientPlan['end'] = { kind: 'hold', reason: belowFloorReason(shortfall.source) };
   return { ...plan, copies: [], end, keysApart: undefined };
 }
 

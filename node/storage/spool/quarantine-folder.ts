@@ -60,11 +60,6 @@ export const BOUNCE_PENDING_REASON = 'being returned';
 /** The reason of a message that an operator has stopped before it was processed. */
 export const STOPPED = 'stopped by an administrator';
 
-/** Begins the reason of a message whose copy had less protection than its floor. The rest names what demanded it. */
-export const BELOW_FLOOR = 'below-floor';
-
-export const isBelowFloor = (reason: string): boolean => reason.startsWith(`${BELOW_FLOOR}-`);
-
 type QuarantineDir = Pick<Layout, 'spoolQuarantine'>;
 type QuarantineLayout = QuarantineDir & Pick<Layout, 'spoolReady'>;
 

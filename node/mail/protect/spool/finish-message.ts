@@ -9,6 +9,7 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isBelowFloor } from '#domain/policy/planning/below-floor.ts';
 import { createProgressClient } from '#node/cluster/shadow/clients/progress-client.ts';
 import { removePriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { watchSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts';
@@ -16,7 +17,6 @@ import type { MessageReport } from '#node/mail/protect/pipeline/contracts/report
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { isBelowFloor } from '#node/storage/spool/quarantine-folder.ts';
 import type { FileRecycler } from '#node/storage/spool/spare-files.ts';
 import { SPOOL_FILE_SUFFIX, toSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';

@@ -6,7 +6,7 @@
 import type { Message } from '#domain/kernel/text/message.ts';
 import { methodName, reason } from '#domain/policy/reasons.ts';
 import { ALREADY_PROCESSED } from '#node/mail/protect/pipeline/contracts/report.ts';
-import { type CopyTrace, failureCause, type RecipientTrace } from './trace-model.ts';
+import { type CopyTrace, failureCause, mayBeDueToRule, type RecipientTrace } from './trace-model.ts';
 import { classifyProtection } from './trace-terms.ts';
 
 /** `method` is smime, openpgp or pdf. `rule` is empty if no rule applied. */
@@ -73,8 +73,7 @@ export const isSecondPass = ({ reasons }: Pick<RecipientDecision, 'reasons'>): b
 export function explainOutcome(decision: RecipientDecision): OutcomeExplanation {
   const { rule: name, end, why, copies } = decision;
   const rule = name ?? '';
-  // It is the lookup, not the rule, that makes the message wait.
-  if (end === 'hold') return { kind: 'held', why, rule: why === 'lookup-pending' ? '' : rule };
+  if (end === 'hold') return { kind: 'held', why, rule: mayBeDueToRule(why) ? rule : '' };
   if (end === 'back-to-sender') return { kind: 'returned', why: failureCause({ rule: name, why }), rule };
   if (isDecryptRequest(decision)) return { kind: 'decrypt-request', rule };
   if (end === 'deleted') return { kind: 'deleted', rule };

@@ -5,6 +5,7 @@
  */
 
 import type { Verdict } from '#domain/mail/structure/verdict.ts';
+import { isBelowFloor } from '#domain/policy/planning/below-floor.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { NoticePurpose } from '#node/storage/trace/notice-trace.ts';
 import type { WebmailCopyTrace } from '#node/storage/trace/sent-messages.ts';
@@ -226,3 +227,6 @@ export function toMessageRow(trace: MessageTrace): MessageRow {
     ...(mailboxes.length > 0 && { mailboxes }),
   };
 }
+
+/** A pending lookup and the last check quarantine a message whatever its rule says. */
+export const mayBeDueToRule = (why: string): boolean => why !== 'lookup-pending' && !isBelowFloor(why);

@@ -8,6 +8,7 @@
 
 import { isTlsCause } from '#domain/policy/steps/verified-tls.ts';
 import { attemptOutcome } from './delivery-attempts.ts';
+import { mayBeDueToRule } from './trace-model.ts';
 import type {
   DecisionRecord,
   EarlierQuarantine,
@@ -69,7 +70,7 @@ function applyDecision(parts: MessageRecords, record: DecisionRecord): MessageRe
         atMs,
         recipient,
         why,
-        ...(rule !== null && why !== 'lookup-pending' && { rule }),
+        ...(rule !== null && mayBeDueToRule(why) && { rule }),
         ...(ruleSet && { organisation: ruleSet.organisation }),
       }),
     );

@@ -3,6 +3,7 @@
 import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PdfWait } from '#domain/mail/stages.ts';
+import { isBelowFloor } from '#domain/policy/planning/below-floor.ts';
 import { buildLimitRows } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import { createClusterSummary } from '#node/admin/features/system/cluster/cluster-members.ts';
 import { findDirectoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
@@ -32,7 +33,7 @@ import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { isQuarantined } from '#node/storage/queue/queue-state.ts';
-import { isBelowFloor, isDamaged, listQuarantineEntries } from '#node/storage/spool/quarantine-folder.ts';
+import { isDamaged, listQuarantineEntries } from '#node/storage/spool/quarantine-folder.ts';
 import { listCaWarnings } from '#projections/authorities.ts';
 import { listUndecidedKeys } from '#projections/pending-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';

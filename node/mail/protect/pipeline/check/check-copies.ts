@@ -6,11 +6,11 @@
 
 import { decodeSubject } from '#domain/formats/mime/subject.ts';
 import type { AddressedMail, OutgoingMail } from '#domain/mail/stages.ts';
-import { type Floor, type FloorSource, findShortfall } from '#domain/policy/planning/floor.ts';
+import { belowFloorReason, type ShortfallCause } from '#domain/policy/planning/below-floor.ts';
+import { type Floor, findShortfall } from '#domain/policy/planning/floor.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { meetsMinimum, minimumsOf } from '#domain/policy/planning/protection-order.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
-import { BELOW_FLOOR } from '#node/storage/spool/quarantine-folder.ts';
 import { findLinkableFiles } from '../content/linkable-files.ts';
 import type { CheckedCopy } from '../contracts/checked-mail.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
@@ -20,9 +20,6 @@ import { ChunkReader } from './chunk-reader.ts';
 import { type InspectedProtection, inspectEntry, NOT_PROTECTED } from './inspect-entry.ts';
 
 type Message = AddressedMail & Pick<RewrittenMail, 'keyFiles'>;
-
-/** `unknown`: the recipient has no floor. */
-type Cause = FloorSource | 'unknown';
 
 /** `shortfalls` has a quarantine reason for each recipient who is affected. The others' copies must then be made again. */
 export type CheckResult =
@@ -50,13 +47,13 @@ export function checkCopies(
       const plan = plans.get(recipient);
       const planned = plan?.copies[copy.pass];
       const floor = message.floors.get(recipient);
-      let cause: Cause | undefined = floor ? 'rule' : 'unknown';
+      let cause: ShortfallCause | undefined = floor ? 'rule' : 'unknown';
       if (floor && plan && planned && isDeliveredAsPlanned) {
         const linksFiles = planned.linksFiles && hasLinkedFiles(copy, inspected, mailboxIndexes, message);
         const actual = inspected.map(({ protection }) => withInspected(planned, protection, linksFiles));
         cause = findCause(floor, plan, copy.pass, actual);
       }
-      if (cause && !shortfalls.has(recipient)) shortfalls.set(recipient, `${BELOW_FLOOR}-${cause}`);
+      if (cause && !shortfalls.has(recipient)) shortfalls.set(recipient, belowFloorReason(cause));
     }
     const entries = inspected.map(({ entry }) => entry);
     checked.push({ ...copy, chunks: entries[0]?.chunks ?? [], entries });
@@ -124,7 +121,7 @@ function findCause(
   plan: RecipientPlan,
   pass: number,
   actual: readonly Copy[],
-): Cause | undefined {
+): ShortfallCause | undefined {
   for (const copy of actual) {
     const shortfall = findShortfall(floor, { ...plan, copies: plan.copies.with(pass, copy) });
     if (shortfall) return shortfall.source;

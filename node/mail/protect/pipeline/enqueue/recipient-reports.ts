@@ -2,9 +2,10 @@
 
 import type { OutgoingMail, ProtectedMail } from '#domain/mail/stages.ts';
 import type { RecipientFacts } from '#domain/policy/facts.ts';
+import { isBelowFloor } from '#domain/policy/planning/below-floor.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { missingKeyNotes } from '#domain/policy/planning/plan-first-decision.ts';
-import { describeReasons, type Reason, uniqueReasons } from '#domain/policy/reasons.ts';
+import { describeReasons, type Reason, reason, uniqueReasons } from '#domain/policy/reasons.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import {
   indexRecipientResults,
@@ -102,6 +103,7 @@ function buildRecipientReport(
     ...plan.reasons,
     ...missingKeyNotes(plan, facts),
     ...collectNotes(planned),
+    ...(quarantined && isBelowFloor(quarantined.reason) ? [reason('step.belowFloor')] : []),
   ]);
   if (quarantined) return { recipient, rule, ...reasons, end: 'hold', why: quarantined.reason, copies };
   const bounce = bounced ?? (plan.end.kind === 'back-to-sender' ? plan.end : null);

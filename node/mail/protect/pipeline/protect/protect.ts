@@ -23,9 +23,9 @@ import {
   responsibleSender,
 } from '#domain/mail/stages.ts';
 import type { Method } from '#domain/policy/facts.ts';
+import { isBelowFloor } from '#domain/policy/planning/below-floor.ts';
 import { type Copy, contentEncryption } from '#domain/policy/planning/plan.ts';
 import { joinReasons, type Reason } from '#domain/policy/reasons.ts';
-import { isBelowFloor } from '#node/storage/spool/quarantine-folder.ts';
 import { checkCopies } from '../check/check-copies.ts';
 import { withoutBackscatter } from '../contracts/bounce-policy.ts';
 import type { CheckedCopy, CheckedMail } from '../contracts/checked-mail.ts';

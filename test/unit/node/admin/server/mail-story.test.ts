@@ -212,7 +212,8 @@ describe("the reason for a recipient's protection", () => {
     });
   });
 
-  it('does not blame the rule for a pending lookup', () => {
+  it('does not blame the rule for a pending lookup or for the last check', () => {
+    assert.equal(answer({ end: 'hold', why: 'below-floor-button' }).rule, '');
     assert.equal(answer({ end: 'hold', why: 'lookup-pending' }).rule, '');
   });
 

@@ -86,6 +86,7 @@ describe('an unencrypted plan', () => {
         result.recipients.map(({ end, why, copies }) => ({ end, why, copies })),
         [{ end: 'hold', why: reason, copies: [] }],
       );
+      assert.match(result.recipients[0]!.reasons.at(-1)!, /^the last check failed/);
       assert.match(formatFailure(reason), /^less protection than/);
     });
 });

@@ -1,0 +1,14 @@
+/** A message that the last check has quarantined needs attention, but the gateway goes on accepting mail. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { isReady, statusAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
+import { healthy } from '#test/support/node/admin/server/sample-status.ts';
+
+it('raises a critical alert while a message is quarantined below its floor', () => {
+  const status = { ...healthy, spool: { ...healthy.spool, belowFloor: 2 } };
+  assert.deepEqual(
+    statusAlerts(status, Date.now()).map(({ severity, code, facts }) => ({ severity, code, facts })),
+    [{ severity: 'red', code: 'mails-below-floor', facts: { count: 2 } }],
+  );
+  assert.equal(isReady(status), true);
+});
