@@ -25,7 +25,7 @@ import { planDelegates } from './plan-delegates.ts';
 import { planFailedLookup } from './plan-failed-lookup.ts';
 import {
   asNewMessage,
-  firstRuleContext,
+  findFirstRuleSet,
   keepFirstDecision,
   withoutQueuedCopies,
 } from './plan-first-decision.ts';
@@ -98,7 +98,7 @@ function decideRecipients(ruleSetFor: RuleSetLookup, view: DecisionView): Decisi
         .plan;
     const { plan, floor } = isPortalCopy ? decidePortalCopy(context) : decideProtection(context, withKeys);
     // Neither a virus scan nor a proof of delivery changes how a copy is protected.
-    return { plan: planProof(planScan(plan, context), context), floor };
+    return { plan: planProof(planScan(quarantineIfBelow(plan, floor), context), context), floor };
   });
 }
 
@@ -107,17 +107,18 @@ const indexByAddress = (parties: readonly RecipientFacts[]): Map<string, Recipie
 
 /** `withKeys` is the plan that the recipient would have had if no lookup had failed. */
 function decideProtection(context: PlanContext, withKeys?: RecipientPlan): Decision {
-  // Each rule set is first applied as if the message were new.
-  const floorIfNew = requiredProtection(asNewMessage(context));
-  const firstContext = firstRuleContext(context);
-  const firstRule = firstContext && planCopies(firstContext, floorIfNew);
+  // The current rules, and the first rule of a message that is decided again, are applied as if the message were new.
+  const asNew = asNewMessage(context);
+  const planWith = (ruleSet: CompiledRuleSet): RecipientPlan =>
+    withoutQueuedCopies(planCopies({ ...asNew, ruleSet }, requiredProtection(asNew)), context);
+  const current = planWith(context.ruleSet);
+  const firstRuleSet = findFirstRuleSet(context);
+  const firstRule = firstRuleSet && planWith(firstRuleSet);
   const inConversation = isInConversation(context) ? planByRules(context) : undefined;
-  const floor = requiredProtection(context, { inConversation, firstRule, withKeys });
 
-  let plan = planCopies(context, floorIfNew);
-  plan = keepFirstDecision(plan, firstRule, context, floor);
-  if (withKeys) plan = planFailedLookup(plan, withKeys, context, floor);
-  return { plan: quarantineIfBelow(plan, floor), floor };
+  const floor = requiredProtection(context, { inConversation, firstRule, withKeys });
+  const plan = keepFirstDecision(current, firstRule, context, floor);
+  return { plan: withKeys ? planFailedLookup(plan, withKeys, context, floor) : plan, floor };
 }
 
 /** Plans all that one rule set gives the recipient. */
@@ -128,8 +129,7 @@ function planCopies(context: PlanContext, floor: Floor): RecipientPlan {
   plan = planKeys(plan, context);
   plan = planDelegates(plan, asMatched);
   plan = planTlsFallback(plan, context, floor);
-  plan = withMonitorReasons(plan, asMatched);
-  return withoutQueuedCopies(plan, context);
+  return withMonitorReasons(plan, asMatched);
 }
 
 /** For rules that no step above could reconcile with the floor. The pipeline's last check would do the same. */

@@ -25,15 +25,19 @@ export const asNewMessage = (context: PlanContext): PlanContext =>
     ? { ...context, recipient: { ...context.recipient, firstDecision: undefined } }
     : context;
 
-/** The variant in which only the first decision's rule exists. Undefined unless that rule may still apply. */
-export function firstRuleContext(context: PlanContext): PlanContext | undefined {
-  const { firstDecision } = context.recipient;
-  if (!firstDecision || firstDecision.obstacle || context.overrides.includes(OVERRIDES.firstDecision))
+/** A rule set with only the first decision's rule. Undefined unless that rule may still apply. */
+export function findFirstRuleSet({
+  ruleSet,
+  recipient,
+  overrides,
+}: PlanContext): CompiledRuleSet | undefined {
+  const { firstDecision } = recipient;
+  if (!firstDecision || firstDecision.obstacle || overrides.includes(OVERRIDES.firstDecision))
     return undefined;
-  return { ...context, ruleSet: compileFirstRule(context.ruleSet, firstDecision) };
+  return compileFirstRule(ruleSet, firstDecision);
 }
 
-/** `firstRule` is the plan for `firstRuleContext`. */
+/** `firstRule` is the plan that `findFirstRuleSet` gives. */
 export function keepFirstDecision(
   current: RecipientPlan,
   firstRule: RecipientPlan | undefined,

@@ -1,6 +1,6 @@
 /** Applies the rules, and adds the encryption that the floor demands if they do not give it. Pure. */
 
-import { type Reason, reason } from '../reasons.ts';
+import { includesReason, type Reason, reason } from '../reasons.ts';
 import { subjectHidingAction } from '../steps/protected-reply.ts';
 import type { PlanContext } from './context.ts';
 import { type Floor, findShortfall, requiredByButton, requirementsOf } from './floor.ts';
@@ -64,5 +64,6 @@ function withSubjectHidden(plan: RecipientPlan, { recipient }: PlanContext, floo
   );
   const step =
     requirement.source === 'conversation' ? 'step.conversationHidesSubject' : 'step.repeatsHiddenSubject';
-  return withReasons({ ...plan, copies }, reason(step));
+  const isExplained = plan.reasons.some((earlier) => includesReason(earlier, step));
+  return isExplained ? { ...plan, copies } : withReasons({ ...plan, copies }, reason(step));
 }
