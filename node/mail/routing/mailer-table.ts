@@ -111,7 +111,7 @@ export function bindToTlsLevel(
         ...spec,
         key: `${spec.key}/${level}`,
         requiredTlsLevel: level,
-        ...(level === 'listed' && { tls: 'verified' }),
+        tls: level === 'listed' ? 'verified' : spec.tls,
       }
     : { ...spec, key: `${spec.key}/unverifiable`, requiredTlsLevel: level, isUnverifiable: true };
 }
@@ -248,7 +248,7 @@ export function toDestinationSpec(row: RouteRow, domain: string, tls: TlsLevel):
     port,
     ...(fallbackHops.length > 0 ? { fallbackHops, spread } : {}),
     tls,
-    ...(row.tlsMethod && { isApproved: true }),
+    isApproved: row.tlsMethod ? true : undefined,
     user: row.user ?? null,
     passwordFile: row.passwordFile ?? null,
     ...(isMixed && !isPartnerRoute && { skipsLoginAtMx: true }),

@@ -112,7 +112,7 @@ export function toFinalState(
     traceId: header.traceId,
     kind: header.kind,
     ...(header.route !== undefined && { route: header.route }),
-    ...(header.tls && { isBoundToTls: true }),
+    isBoundToTls: header.tls ? true : undefined,
     ...(encryptedTo.length > 0 && { encryptedTo }),
     sender: header.envelope.sender,
     queuedAtMs: header.createdAtMs,

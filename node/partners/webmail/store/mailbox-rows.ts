@@ -223,7 +223,10 @@ function mergeAccess(local: ItemRow, incoming: ItemRow): Pick<ItemRow, 'signIn' 
   const signIn = pickDefined(newest.map((row) => row.signIn));
   const link = pickDefined([local.link, incoming.link]);
   const isDeleted = (local.goneAtMs ?? incoming.goneAtMs) !== undefined;
-  return { ...(signIn && { signIn }), ...(link && { link: isDeleted ? { digest: link.digest } : link }) };
+  // No undefined fields, because the merged row is compared with the stored one.
+  if (!link) return signIn ? { signIn } : {};
+  const keptLink = isDeleted ? { digest: link.digest } : link;
+  return signIn ? { signIn, link: keptLink } : { link: keptLink };
 }
 
 /** The row without its status times and with a fixed key order, so that rows can be compared as text. */
