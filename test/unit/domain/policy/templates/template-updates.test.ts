@@ -181,6 +181,12 @@ describe('a newer template', () => {
   });
 });
 
+it('an option that a template leaves undefined needs no newer schema version', () => {
+  const sign = { do: 'sign', form: 'clear', onlyIfTrusted: undefined } as const;
+  const rule: Rule = { name: 'Sign', when: { direction: 'outgoing' }, passes: [{ actions: [sign] }] };
+  assert.equal(ruleSetSchemaVersion({ version: 1, commands: {}, rules: [rule] }), 1);
+});
+
 describe('running the setup again', () => {
   function rerun(book: RuleSet, content: string[]): RuleSet {
     const saved = { published: { book, by: 'cli', atMs: 1 }, previousPosition: 1n };
@@ -196,6 +202,11 @@ describe('running the setup again', () => {
   }
   const contentRules = ({ rules }: RuleSet): Rule[] =>
     rules.filter(({ when }) => flattenConditions(when).some((single) => 'content' in single));
+
+  it('publishes nothing if the answers are the same', () => {
+    const stored: RuleSet = JSON.parse(JSON.stringify(rerun(RELEASED, ['health'])));
+    assert.equal(rerun(stored, ['health']), stored);
+  });
 
   it('neither drops nor duplicates an earlier rule, whatever the answer', () => {
     const when: Condition = { all: [{ sender: 'list:wards' }, { command: 'ward' }, HEALTH.when] };
