@@ -27,7 +27,7 @@ export function planProof(
   const timeStamp = byRule?.timeStamp;
   return {
     ...plan,
-    proof: timeStamp ? { timeStamp } : {},
+    proof: { timeStamp },
     reasons: [...plan.reasons, reason(`step.proof.${timeStamp ?? 'requested'}`)],
   };
 }

@@ -39,7 +39,7 @@ export function chooseAttachmentHandling(
     const choice = chooseSignIn(action.signIn, recipient, steps);
     if (!('smsObstacle' in choice)) {
       reasons.push(...steps);
-      return { isLinked: true, ...choice };
+      return { isLinked: true, signIn: choice.signIn };
     }
     reasons.push(reason('step.filesNotLinked', { cause: smsCause(choice.smsObstacle) }));
     if (choice.smsObstacle === 'directory-pending') return { failureAction: 'hold', ...choice };

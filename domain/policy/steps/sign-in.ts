@@ -25,7 +25,7 @@ export function chooseSignIn(
     reasons.push(reason('step.noSms', { cause: smsCause(sms) }));
   }
   reasons.push(reason('step.signIn', { methods: signIn.map((method) => reason(`signIn.${method}`)) }));
-  return signIn.join() === DEFAULT_SIGN_IN.join() ? {} : { signIn };
+  return { signIn: signIn.join() === DEFAULT_SIGN_IN.join() ? undefined : signIn };
 }
 
 export const smsCause = (obstacle: SmsUnavailableReason): Reason => reason(`cause.sms.${obstacle}`);

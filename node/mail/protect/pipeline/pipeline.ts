@@ -416,7 +416,7 @@ function buildReport(
     verdict: worstVerdict(mail),
     ciphertexts: ciphertexts.length > 0 ? ciphertexts : undefined,
     checks: mail.authResults?.words,
-    ...detectBouncedNotice(mail),
+    bouncedNotice: detectBouncedNotice(mail),
     recipients: queued.recipients.map((recipient) => ({
       ...recipient,
       ruleBook: ruleSetRef(recipient.recipient),

@@ -363,7 +363,7 @@ function gatherPolicyFacts(
     pdfPolicy: models.pdf.policy,
     passwordCommands: [...Object.values(models.pdf.policy.commands), models.webmail.policy.resetCommand],
     webmailReset: models.webmail.hasServers() ? models.webmail.policy.resetCommand : undefined,
-    ...gatherSenderControlFacts(models, author.address),
+    senderControlUrl: findSenderControlUrl(models, author.address),
     numberRules: provider ? { defaultCountry, countries } : undefined,
     uploadCommand:
       uploadLinks && models.webmail.hasServers() && models.webmail.policy.url !== null
@@ -428,11 +428,8 @@ function createAlertRateLimiter(nowMs: () => number): MainPort['takeAlertQuota']
   };
 }
 
-function gatherSenderControlFacts(
-  models: ReadModels,
-  author: string | null,
-): Pick<FactsResponse, 'senderControlUrl'> {
+function findSenderControlUrl(models: ReadModels, author: string | null): string | undefined {
   const isOffered = author !== null && models.webmail.policy.senderControl && models.webmail.hasServers();
   const url = isOffered ? getWebmailUrl(models, author) : null;
-  return url === null ? {} : { senderControlUrl: url };
+  return url ?? undefined;
 }

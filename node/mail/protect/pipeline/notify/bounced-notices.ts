@@ -11,17 +11,15 @@ export function detectBouncedNotice({
   header,
   octets,
   entity,
-}: ClassifiedMail): Pick<MessageReport, 'bouncedNotice'> {
+}: ClassifiedMail): MessageReport['bouncedNotice'] {
   const { sender, recipients } = header.envelope;
   const bounce = sender === null ? parseAutomaticMessage(octets, entity, sender) : null;
-  if (bounce?.kind !== 'bounce') return {};
+  if (bounce?.kind !== 'bounce') return undefined;
   const notice = parseNoticeMessageId(bounce.originalId ?? '');
   const failed = bounce.recipients.find(({ action }) => action === 'failed');
-  if (!notice || !failed) return {};
+  if (!notice || !failed) return undefined;
   // The trace of an invented message from the future would never expire.
-  if ((parseSpoolIdTime(notice.message ?? '') ?? 0) > header.session.receivedAtMs + DAY_MS) return {};
+  if ((parseSpoolIdTime(notice.message ?? '') ?? 0) > header.session.receivedAtMs + DAY_MS) return undefined;
   const result = { event: 'bounced', nextHop: '', reply: failed.status } as const;
-  return {
-    bouncedNotice: { ...notice, sender: recipients[0]?.address ?? '', recipient: failed.address, result },
-  };
+  return { ...notice, sender: recipients[0]?.address ?? '', recipient: failed.address, result };
 }

@@ -37,9 +37,9 @@ export async function takeContentNoticeQuota(
 export function bounceExplanation(
   { facts }: Pick<ClassifiedMail, 'facts'>,
   plan: RecipientPlan,
-): { readonly explanation?: Record<Language, string> } {
+): Record<Language, string> | undefined {
   const findings = reportableFindings(plan);
-  if (findings.length === 0 || facts.author === null || !facts.senderIsOurs) return {};
+  if (findings.length === 0 || facts.author === null || !facts.senderIsOurs) return undefined;
   const text = (language: Language): string => formatContentExplanation(language, findings);
-  return { explanation: { en: text('en'), de: text('de'), nl: text('nl'), fr: text('fr') } };
+  return { en: text('en'), de: text('de'), nl: text('nl'), fr: text('fr') };
 }

@@ -111,7 +111,7 @@ export async function protectMessage(
     }
     if (plan.end.kind === 'back-to-sender') {
       const { failure, text } = plan.end;
-      bounced.push({ recipient, failure, text, ...bounceExplanation(message, plan) });
+      bounced.push({ recipient, failure, text, explanation: bounceExplanation(message, plan) });
     }
   }
   const result = {
