@@ -198,7 +198,7 @@ describe('a requested rule', () => {
 
   it('applies alone when a record of an earlier release is replayed', () => {
     const rules = ruleSet(KEYWORD, rule('later', IBAN, { do: 'hold' }));
-    const decided = decideAndRecord(() => rules, view(rules, SECURE), []);
+    const { floors: _, ...decided } = decideAndRecord(() => rules, view(rules, SECURE), []);
     const record = { spoolId: 'a', atMs: 0, position: '1', words: 4, ruleBooks: [], ...decided };
     const replay = (text: string) => decide(() => rules, parseDecision(text).view)[0]?.rule;
     assert.equal(replay(serialiseDecision(record)), 'later');
