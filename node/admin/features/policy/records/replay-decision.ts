@@ -121,14 +121,20 @@ const formatReasons = (reasons: readonly Reason[]): string => reasons.map(format
 const serialiseSorted = (plan: RecipientPlan): string =>
   new TextDecoder().decode(canonicalJson(JSON.parse(serialiseFacts(plan))));
 
+/** Release 1.0.0 left these steps out of some explanations. */
+const OPTIONAL_STEP = /^step\.(?:rule$|released|conversationHidesSubject$)/;
+
 /**
- * Earlier versions left out or reordered some steps after a release. The earliest recorded English text instead of codes,
- * which only their trace can be compared with.
+ * The order of the steps may change between versions. The earliest recorded English text instead of codes, which only their
+ * trace can be compared with.
  */
 function areReproduced(recorded: readonly Reason[], replayed: readonly Reason[]): boolean {
   if (recorded.some((step) => typeof step === 'string')) return true;
-  const steps = new Set(replayed.map(formatReason));
-  return recorded.every((step) => steps.has(formatReason(step)));
+  const recordedTexts = recorded.map(formatReason);
+  const isOmitted = (step: Reason): boolean =>
+    typeof step !== 'string' && OPTIONAL_STEP.test(step.code) && !recordedTexts.includes(formatReason(step));
+  const replayedTexts = replayed.filter((step) => !isOmitted(step)).map(formatReason);
+  return recordedTexts.toSorted().join('\n') === replayedTexts.toSorted().join('\n');
 }
 
 function findDifferences(

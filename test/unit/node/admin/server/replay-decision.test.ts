@@ -46,6 +46,14 @@ it('compares reasons by their codes', () => {
   assert.deepEqual(differences(plan, describeReasons(other)), ['trace']);
 });
 
+it('accepts the order of steps and fields of an earlier release, but no missing cause', () => {
+  const replay = (recorded: RecipientPlan) => differences(recorded, describeReasons(recorded.reasons));
+  assert.deepEqual(replay({ ...plan, reasons: plan.reasons.toReversed() }), []);
+  assert.deepEqual(replay({ ...plan, reasons: plan.reasons.toSpliced(1, 1) }), []);
+  assert.deepEqual(replay(Object.fromEntries(Object.entries(plan).toReversed())), []);
+  assert.deepEqual(replay({ ...plan, reasons: plan.reasons.slice(0, -1) }), ['reasons', 'trace']);
+});
+
 it('ignores the wording of a record from before reason codes, but nothing else', () => {
   const reasons = [
     'direction: outgoing',
