@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
+import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { seededRandom } from '#test/support/fault/seeded-random.ts';
 import { gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
 import { opensslPartner } from '#test/support/gateway/openssl.ts';
@@ -19,6 +20,23 @@ const INSIDE = 'example.org';
 const OUTSIDE = 'client.example';
 const PATIENTS = ['ann', 'ben', 'cleo'].map((name) => `${name}@${OUTSIDE}`);
 const KEY_LIFETIME_S = 4;
+const HIDING_RULE = {
+  name: 'Hide the subject',
+  when: { all: [{ direction: 'outgoing' }, { header: { name: 'X-Classification', matches: 'secret' } }] },
+  passes: [
+    { actions: [{ do: 'encrypt', methods: ['pdf'], otherwise: 'back-to-sender', headers: 'hidden' }] },
+  ],
+};
+/** `%` stands for the hidden subject. */
+const FOLLOW_UPS = [
+  'Recall: %',
+  'Nicht gelesen: %',
+  'Accepted: %',
+  'Your request "%" is closed',
+  '撤回%',
+  '[%]',
+  '%',
+];
 
 const random = seededRandom(SEED);
 const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)]!;
@@ -47,12 +65,17 @@ let rules = 'where-possible';
 /** When each recipient's key expires. */
 const keys = new Map<string, number>();
 const sent: Sent[] = [];
+const hiddenSubjects: { name: string; subject: string }[] = [];
+const hiddenMessages: { secret: string; messageId: string; mayBounce: boolean }[] = [];
 const opened = new Set<Buffer>();
 const history: string[] = [];
 
 before(async () => {
   pair = await handoverPair();
-  for (const name of ['where-possible', 'everything-or-pdf']) ruleSets[name] = await pair.template(name);
+  for (const name of ['where-possible', 'everything-or-pdf']) {
+    const template = await pair.template(name);
+    ruleSets[name] = { ...template, rules: [HIDING_RULE, ...template.rules] };
+  }
   await pair.publish(ruleSets[rules]!);
   await pair.synchronise();
 });
@@ -96,6 +119,17 @@ async function send(to: string[], subject: string, parent?: Sent, headers = '') 
     isConfidential,
     protectedFor,
   });
+  return `${message.secret} "${subject}" to ${to}`;
+}
+
+/** It gets no replies, which would make their common subject a hidden one too. */
+async function sendHidden(subject: string, headers = '') {
+  const encoded = `=?utf-8?b?${Buffer.from(subject).toString('base64')}?=`;
+  const to = [pick(PATIENTS)];
+  const message = await pair.send(pick(pair.cluster.gateways), to, { subject: encoded, headers });
+  await pair.processed();
+  // Without a rule that encrypts, it bounces.
+  hiddenMessages.push({ ...message, mayBounce: rules === 'none' });
   return `${message.secret} "${subject}" to ${to}`;
 }
 
@@ -157,6 +191,17 @@ const STEPS = {
     const field = pick(['References', 'In-Reply-To', 'X-Forwarded-Message-Id']);
     return send([pick(PATIENTS)], 'Fwd: Results', parent, `${field}: ${parent.messageId}\r\n`);
   },
+  async hideSubject() {
+    const name = `Wombat${hiddenSubjects.length}x`;
+    const subject = pick([name, `Biopsy of Mrs Jane ${name}`]);
+    hiddenSubjects.push({ name, subject });
+    return sendHidden(subject, 'X-Classification: secret\r\n');
+  },
+  /** Nothing but the subject ties it to the original. */
+  async repeatSubject() {
+    await conversationsCopied();
+    return sendHidden(pick(FOLLOW_UPS).replace('%', pick(hiddenSubjects).subject));
+  },
   async changeRules() {
     rules = rules === 'where-possible' ? pick(['none', 'none', 'everything-or-pdf']) : 'where-possible';
     await pair.publish(ruleSets[rules]!);
@@ -203,6 +248,11 @@ const STEPS = {
         );
       }
     }
+    for (const { messageId, secret, mayBounce } of hiddenMessages)
+      await pair.eventually(
+        () => mayBounce || pair.mails(OUTSIDE).some(({ text }) => text.includes(messageId)),
+        describe(`${secret} is lost`),
+      );
     return '';
   },
   drain: () => handOver(pair.drain),
@@ -224,6 +274,11 @@ async function checkInvariants() {
     const message = sent.findLast(({ secret }) => text.includes(secret));
     const exposed = message?.protectedFor.find((address) => mail.recipients.includes(address));
     assert.equal(exposed, undefined, describe(`${message?.secret} left readable for ${exposed}`));
+    const revealed = [
+      ...hiddenSubjects.map(({ name }) => name),
+      ...hiddenMessages.map(({ secret }) => secret),
+    ].find((word) => decodeEncodedWords(text).includes(word));
+    assert.equal(revealed, undefined, describe(`${revealed} left readable`));
 
     const pdf = decodeParts(mail).find(({ type }) => type === 'application/pdf')?.body;
     // While the sender's server defers, the notice is still on its way.
@@ -244,6 +299,7 @@ function* sequence(): Generator<keyof typeof STEPS> {
     const keyLoss = round % 2 === 0 ? 'revokeKey' : 'expireKey';
     if (rules === 'none') yield 'changeRules';
     yield 'defer';
+    yield 'hideSubject';
     yield* shuffled([
       'send',
       'send',
@@ -251,11 +307,12 @@ function* sequence(): Generator<keyof typeof STEPS> {
       'sendWithReset',
       'reply',
       'forward',
+      'repeatSubject',
       'resetPassword',
       keyLoss,
     ] as const);
     if (random() < 0.8) yield 'changeRules';
-    yield* shuffled([round % 3 === 1 ? 'kill' : 'drain', 'reply', 'send'] as const);
+    yield* shuffled([round % 3 === 1 ? 'kill' : 'drain', 'reply', 'send', 'repeatSubject'] as const);
     if (random() < 0.6) yield 'deliver';
   }
   yield 'deliver';
