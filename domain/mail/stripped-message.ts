@@ -100,11 +100,16 @@ export function buildStrippedMessage(
   }
 }
 
-/** How `entity`, which may be cut off, was stripped of the content of `message`. Undefined if it was not rebuilt here. */
+/**
+ * How `entity`, which may be cut off, was stripped of the content of `message`. Undefined if it was not rebuilt here. A rule
+ * may have edited its header since, so the author is taken from `originalHeader`, and `addedSubjects` count as standard.
+ */
 export function detectStripping(
   message: AutomaticMessage,
   octets: Octets,
   entity: MimeEntity,
+  originalHeader: Header,
+  addedSubjects: readonly string[],
 ): Stripping | undefined {
   const parts = [...walkEntities(entity)];
   if (!parts.every(({ contentType }) => STRIPPED_TYPES.has(contentType.value))) return undefined;
@@ -116,12 +121,12 @@ export function detectStripping(
   const text = readParts('text/plain');
   const hasText = (expected: string): boolean =>
     text.includes(withoutWhiteSpace(expected).slice(0, COMPARED_CHARS_MAX));
-  const [author = ''] = getHeaderAddresses(entity.header, ['from']);
+  const [author = ''] = getHeaderAddresses(originalHeader, ['from']);
   const wordings = LANGUAGES.map((language) => getWording(message, author, reportTexts(language)));
   if (!wordings.some((wording) => hasText(wording.text)))
     return message.kind === 'absence' && hasText(message.text) ? 'quotes' : undefined;
   const subject = decodeSubject(entity.header);
-  const hasStandardSubject = subject === '' || wordings.some(({ title }) => title === subject);
+  const hasStandardSubject = ['', ...addedSubjects, ...wordings.map(({ title }) => title)].includes(subject);
   return hasStandardSubject && !/subject:/i.test(readParts('text/rfc822-headers')) ? 'all' : 'quotes';
 }
 

@@ -69,8 +69,12 @@ export interface Header {
 }
 
 /** Parses a header block without its empty line. Returns null if it exceeds the limits. The result refers to `bytes`. */
-export function parseHeader(bytes: Uint8Array, start: number): Header | null {
-  if (bytes.length > HEADER_BYTES_MAX) return null;
+export function parseHeader(
+  bytes: Uint8Array,
+  start: number,
+  bytesMax: number = HEADER_BYTES_MAX,
+): Header | null {
+  if (bytes.length > bytesMax) return null;
   const buffer = asBuffer(bytes);
   const fields: HeaderField[] = [];
   const malformed: { start: number; end: number; raw: Uint8Array }[] = [];

@@ -65,14 +65,17 @@ export function checkCopies(
 function inspect(
   entry: OutgoingCopy,
   { copy, version }: OutgoingMail,
-  { automatic }: Message,
+  { automatic, entity }: Message,
 ): InspectedEntry {
   const { encrypt, stripping } = copy.protection;
   if (encrypt === null && !stripping) return { entry, protection: NOT_PROTECTED };
   const reader = new ChunkReader(entry.chunks);
   const protection = inspectEntry(entry, reader, {
     subject: decodeSubject(version.entity.header),
-    addedFields: copy.headerEdits.flatMap(({ kind, name }) => (kind === 'add' ? [name.toLowerCase()] : [])),
+    header: entity.header,
+    addedFields: copy.headerEdits.flatMap((edit) =>
+      edit.kind === 'add' ? { key: edit.name.toLowerCase(), value: edit.value } : [],
+    ),
     automatic,
   });
   // The entries for several webmail servers share their chunks, which can be read repeatedly.

@@ -3,8 +3,11 @@
 import { HEADER_BYTES_MAX, type Header, parseHeader } from '#domain/formats/mime/header.ts';
 import { latin1Text, prependChunks } from '#domain/formats/mime/text.ts';
 
-/** Applies to each search, so that a large message without the expected structure is not buffered. */
-const SEARCH_BYTES_MAX = 2 * HEADER_BYTES_MAX;
+/**
+ * Applies to each search, so that a large message without the expected structure is not buffered. Encoding can make a
+ * header several times as long as the longest that is accepted.
+ */
+const SEARCH_BYTES_MAX = 8 * HEADER_BYTES_MAX;
 
 /** Texts have one character per byte. */
 export class ChunkReader {
@@ -43,7 +46,7 @@ export class ChunkReader {
   /** Also skips the empty line. */
   readHeader(): Header | null {
     const text = this.readUntil('\r\n\r\n');
-    return text === null ? null : parseHeader(Buffer.from(`${text}\r\n`, 'latin1'), 0);
+    return text === null ? null : parseHeader(Buffer.from(`${text}\r\n`, 'latin1'), 0, Infinity);
   }
 
   /** Continues with a reader for the decoded rest. */

@@ -27,8 +27,9 @@ export type InspectedProtection = Pick<Protection, 'encrypt' | 'tlsLevel' | 'hea
 /** What the entry was made from. */
 export interface Original {
   readonly subject: string;
-  /** The lower-case names of the fields that a rule has added, which are meant to be visible. */
-  readonly addedFields: readonly string[];
+  readonly header: Header;
+  /** The fields that a rule has added, which are meant to be visible. */
+  readonly addedFields: readonly { readonly key: string; readonly value: string }[];
   readonly automatic: AutomaticMessage | undefined;
 }
 
@@ -127,10 +128,14 @@ const isNoticeBody = (part: Part | null): part is Part =>
   part?.type.value === 'multipart/alternative' &&
   part.type.parameters.get('boundary') === NOTICE_BODY_BOUNDARY;
 
-function inspectStripping(reader: ChunkReader, { automatic }: Original): Protection['stripping'] {
+function inspectStripping(
+  reader: ChunkReader,
+  { automatic, header, addedFields }: Original,
+): Protection['stripping'] {
   if (!automatic) return undefined;
   const start = parseContent(toOctets(reader.readFromStart(STRIPPED_START_BYTES)));
-  return start ? detectStripping(automatic, start.octets, start.entity) : undefined;
+  const addedSubjects = addedFields.flatMap(({ key, value }) => (key === 'subject' ? value.trim() : []));
+  return start ? detectStripping(automatic, start.octets, start.entity, header, addedSubjects) : undefined;
 }
 
 /** The outer header of an encrypted message has at most the placeholder (RFC 9788 §3.2.1). */
@@ -149,7 +154,7 @@ function hasOwnSubject(header: Header, notice: Part, original: Original): boolea
 }
 
 const hasRevealingField = ({ fields }: Header, { subject, addedFields }: Original): boolean =>
-  fields.some((field) => !addedFields.includes(field.key) && revealsSubject(field, subject));
+  fields.some((field) => !addedFields.some(({ key }) => key === field.key) && revealsSubject(field, subject));
 
 /** Null if the header exceeds the limits, or if mail clients could disagree on the type. */
 function readPart(body: ChunkReader): Part | null {

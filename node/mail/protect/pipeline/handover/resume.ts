@@ -49,7 +49,7 @@ export async function resumeRun(
   const byRecipient = new Map(outcome.recipients.map((original) => [original.plan.recipient, original]));
   const firstDecisions = new Map<string, FirstDecision>();
   for (const [address, { decision }] of byRecipient) if (decision) firstDecisions.set(address, decision);
-  // The previous gateway has checked these plans against their floors.
+  // The previous gateway's decision stands, so its plans are the floor.
   const floors = new Map(outcome.recipients.map(({ plan }) => [plan.recipient, decidedFloor(plan)]));
   const rewrite = (recipients: readonly ResumedRecipient[]): Promise<RewrittenMail> => {
     const plans = recipients.map((recipient) => ({ ...toResumedPlan(recipient), end: DELIVERED }));

@@ -109,7 +109,11 @@ async function send(ruleSet: RuleSet, { sender, text }: Sample, options: Options
   // The last check must recognise every stripped message, or it would quarantine it.
   const { stripping } = copy.protection;
   if (stripping)
-    assert.ok([stripping, 'all'].includes(detectStripping(mail.automatic!, octets, entity) ?? ''));
+    assert.ok(
+      [stripping, 'all'].includes(
+        detectStripping(mail.automatic!, octets, entity, mail.entity.header, []) ?? '',
+      ),
+    );
   const sent = Buffer.from(concatChunks(octets.chunks())).toString().replaceAll('=\r\n', '');
   return { end, trace, method: copy.protection.encrypt ?? copy.protection.sign, original, sent };
 }
