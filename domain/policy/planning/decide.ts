@@ -6,8 +6,9 @@
  *
  * - A rule says so. The first rule that matches applies (plan-rule.ts), or the safest if that is uncertain
  *   (plan-uncertain.ts). Commands, keywords and conversations can only make the result stricter (variants.ts).
- * - Its floor demands it (floor.ts): the Encrypt button, a protected conversation, a subject that was hidden, an earlier
- *   decision or TLS binding, or a key whose lookup failed.
+ * - Its floor demands it (floor.ts): the Encrypt button, a reply to a portal message or in another protected conversation, a
+ *   subject that was hidden, content that was decrypted here, an earlier decision or TLS binding, or a key whose lookup
+ *   failed. If the rules fall short, encryption is added (raise-to-floor.ts) or the message is not sent.
  */
 
 import type { MailFacts, RecipientFacts } from '../facts.ts';

@@ -20,6 +20,7 @@ import {
   minimumsOf,
   PROTECTION_LEVEL,
   planLevel,
+  protectionLevel,
 } from './protection-order.ts';
 
 export type FloorSource =
@@ -56,6 +57,7 @@ export interface ReferencePlans {
 /** Verified TLS counts, and so does an automatic message that is stripped of all its text. */
 const UNREADABLE: Minimum = { level: PROTECTION_LEVEL.verifiedTls };
 const SUBJECT_HIDDEN: Minimum = { level: PROTECTION_LEVEL.subjectHidden };
+const SUBJECT_REPLACED: Minimum = { level: PROTECTION_LEVEL.unencrypted, replacesSubject: true };
 const NOT_DELIVERED: Minimum = { level: PROTECTION_LEVEL.notDelivered };
 
 export const requiredProtection = (context: PlanContext, references: ReferencePlans = {}): Floor => [
@@ -122,7 +124,13 @@ function requiredByConversation(context: PlanContext, { inConversation }: Refere
 function requiredByHiddenSubject(context: PlanContext): Floor {
   const { mail, recipient } = context;
   if (!mail.repeatsHiddenSubject || recipient.isOurs || hasConversationOverride(context)) return [];
-  return [...requireUnreadable('hidden-subject', context), requireHiddenSubject('hidden-subject')];
+  const source = 'hidden-subject';
+  if (!mail.isEncrypted) return [...requireUnreadable(source, context), requireHiddenSubject(source)];
+  // Most mail clients leave the subject outside their own encryption.
+  const appliesTo = (copy: Copy, delivery: Delivery): boolean =>
+    protectionLevel(copy.protection) === PROTECTION_LEVEL.unencrypted &&
+    isForExternalRecipient(copy, delivery, context);
+  return [{ source, minimum: SUBJECT_REPLACED, appliesTo }, requireHiddenSubject(source)];
 }
 
 /** Content that the gateway decrypted is never forwarded to an external address unencrypted. */
@@ -194,18 +202,25 @@ export const isInConversation = ({ ruleSet, mail }: PlanContext): boolean =>
 export const hasConversationOverride = ({ ruleSet, mail }: PlanContext): boolean =>
   ruleSet.source.conversationOverride !== undefined && mail.commands.has(ruleSet.source.conversationOverride);
 
-/** A copy for an address that a rule names in `deliverTo`, such as an archive, is the administrator's choice. */
 function requireUnreadable(source: FloorSource, context: PlanContext): Floor {
   if (context.mail.isEncrypted || context.recipient.isOurs) return [];
-  const appliesTo = (copy: Copy, delivery: Delivery): boolean => {
-    const isOwn = isSameAddress(copy.deliverTo, delivery.recipient);
-    const isRedirected =
-      copy.protectFor !== undefined &&
-      delivery.end.kind === 'delivered' &&
-      !context.factsByAddress?.get(copy.protectFor)?.comesBack;
-    return (isOwn ? !copy.isJournal : isRedirected) && leavesForRecipient(copy, delivery, context);
-  };
-  return [{ source, minimum: UNREADABLE, appliesTo }];
+  return [
+    {
+      source,
+      minimum: UNREADABLE,
+      appliesTo: (copy, delivery) => isForExternalRecipient(copy, delivery, context),
+    },
+  ];
+}
+
+/** A copy for an address that a rule names in `deliverTo`, such as an archive, is the administrator's choice. */
+function isForExternalRecipient(copy: Copy, delivery: Delivery, context: PlanContext): boolean {
+  const isOwn = isSameAddress(copy.deliverTo, delivery.recipient);
+  const isRedirected =
+    copy.protectFor !== undefined &&
+    delivery.end.kind === 'delivered' &&
+    !context.factsByAddress?.get(copy.protectFor)?.comesBack;
+  return (isOwn ? !copy.isJournal : isRedirected) && leavesForRecipient(copy, delivery, context);
 }
 
 const requireHiddenSubject = (source: FloorSource): Requirement => ({

@@ -59,9 +59,13 @@ export interface Minimum {
   readonly signIn?: readonly SignInMethod[];
   /** It concerns only the attachments, so moving them to webmail also meets it. */
   readonly isForFiles?: boolean;
+  /** The Subject field is replaced, for a message that the gateway cannot encrypt because its sender has. */
+  readonly replacesSubject?: boolean;
 }
 
-export function meetsMinimum(copy: Copy, { level, signIn, isForFiles }: Minimum): boolean {
+export function meetsMinimum(copy: Copy, { level, signIn, isForFiles, replacesSubject }: Minimum): boolean {
+  if (replacesSubject && !copy.headerEdits.some(({ kind, name }) => kind === 'delete' && name === 'Subject'))
+    return false;
   const areAllowed = (methods: readonly SignInMethod[] = []): boolean =>
     signIn === undefined || methods.every((method) => method === 'password' || signIn.includes(method));
   if (isForFiles && copy.linksFiles) return areAllowed(copy.filesSignIn);

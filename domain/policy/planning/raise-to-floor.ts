@@ -1,5 +1,9 @@
-/** Applies the rules, and adds the encryption that the floor demands if they do not give it. Pure. */
+/**
+ * Applies the rules, and adds the protection that the floor demands if they do not give it. A reply to a portal message gets
+ * its encryption earlier, in each pass (steps/protected-reply.ts). Pure.
+ */
 
+import type { HeaderEdit } from '../actions.ts';
 import { includesReason, type Reason, reason } from '../reasons.ts';
 import { subjectHidingAction } from '../steps/protected-reply.ts';
 import type { PlanContext } from './context.ts';
@@ -9,7 +13,7 @@ import { PROTECTION_LEVEL } from './protection-order.ts';
 import { planStrictest, withSecureCommand } from './variants.ts';
 
 export function raiseToFloor(context: PlanContext, floor: Floor): RecipientPlan {
-  const plan = keepButtonPromise(context, floor);
+  const plan = withSubjectReplaced(keepButtonPromise(context, floor), floor);
   if (!findShortfall(requirementsOf(floor, 'hidden-subject'), plan)) return plan;
   const addedEncryption = subjectHidingAction(context.ruleSet);
   return keepButtonPromise({ ...context, addedEncryption }, floor);
@@ -66,4 +70,23 @@ function withSubjectHidden(plan: RecipientPlan, { recipient }: PlanContext, floo
     requirement.source === 'conversation' ? 'step.conversationHidesSubject' : 'step.repeatsHiddenSubject';
   const isExplained = plan.reasons.some((earlier) => includesReason(earlier, step));
   return isExplained ? { ...plan, copies } : withReasons({ ...plan, copies }, reason(step));
+}
+
+/** The placeholder of RFC 9788 §3.2.1. */
+const SUBJECT_REPLACEMENT: readonly HeaderEdit[] = [
+  { kind: 'delete', name: 'Subject' },
+  { kind: 'delete', name: 'Thread-Topic' },
+  { kind: 'add', name: 'Subject', value: '[...]' },
+];
+
+function withSubjectReplaced(plan: RecipientPlan, floor: Floor): RecipientPlan {
+  const requirement = floor.find(({ minimum }) => minimum.replacesSubject);
+  if (!requirement || !findShortfall([requirement], plan)) return plan;
+  const copies = plan.copies.map(
+    (copy): Copy =>
+      requirement.appliesTo(copy, plan)
+        ? { ...copy, headerEdits: [...copy.headerEdits, ...SUBJECT_REPLACEMENT] }
+        : copy,
+  );
+  return withReasons({ ...plan, copies }, reason('step.subjectReplaced'));
 }

@@ -135,6 +135,7 @@ describe('the floor', () => {
     assert.equal(violated(reply, ENCRYPTED), 'conversation');
     assert.equal(violated(repeat, ENCRYPTED), 'hidden-subject');
     assert.equal(violated(repeat, BY_TLS), undefined);
+    assert.equal(violated({ mail: { ...repeat.mail, isEncrypted: true } }, PLAIN), 'hidden-subject');
   });
 
   it('rejects decrypted content that is forwarded to an external address unencrypted', () => {

@@ -50,6 +50,26 @@ async function passes(scenario: Scenario, change: Change = () => ({})): Promise<
   return 'checked' in checkCopies({ ...rewritten, ...mail }, changed, pipeline.ports);
 }
 
+it('passes a header that has outgrown the limit for input by being encoded', async () => {
+  const fields = Array.from({ length: 200 }, (_, n) => `X-Note-${n}: ${'ü '.repeat(270)}\n`).join('');
+  assert.equal(await passes({ ...encryptWith('smime'), text: `${fields}${PLAIN}` }), true);
+});
+
+it('replaces a repeated subject that the sender has left outside their own encryption', async () => {
+  using pipeline = new CheckedPipeline();
+  const facts = { isEncrypted: true, repeatsHiddenSubject: true } as const;
+  const text = `Thread-Topic: ${SUBJECT}\n${PLAIN}`;
+  const decided = await pipeline.decide({
+    to: [BOB],
+    passes: [{ actions: [{ do: 'nothing' }] }],
+    text,
+    facts,
+  });
+  const { queued } = await pipeline.enqueue(await pipeline.protect(decided));
+  assert.match(queued[0].text, /^Subject: \[\.\.\.\]\r$/m);
+  assert.ok(!queued[0].text.includes(SUBJECT));
+});
+
 describe('an encrypted copy', () => {
   const scenarios = {
     'S/MIME': encryptWith('smime'),
@@ -232,5 +252,17 @@ describe('an automatic reply that is to be stripped', () => {
     assert.equal(await passes(scenario), true);
     assert.equal(await passes(scenario, withText(text)), false);
     assert.equal(await passes(scenario, editText(showSubject)), false);
+  });
+
+  it('passes with a From and a Subject that its rule has replaced', async () => {
+    const edits = Object.entries({ From: 'office@example.org', Subject: 'Notice' }).flatMap(
+      ([name, value]) => [
+        { do: 'deleteHeader', name },
+        { do: 'addHeader', name, value },
+      ],
+    );
+    const edited = { ...scenario, passes: encryptWith('webmail', ...edits).passes };
+    assert.equal(await passes(edited), true);
+    assert.equal(await passes(edited, editText(showSubject)), false);
   });
 });
