@@ -11,6 +11,7 @@ const PHRASE_LETTERS_MAX = 40;
 const TRUNCATED_LETTERS_MIN = 24;
 const DISTINCTIVE_LETTERS_MIN = 18;
 const DISTINCTIVE_WORDS_MIN = 3;
+const REMAINDER_LETTERS_MIN = 8;
 /** Enough for a subject of 1,000 characters in any script. */
 const CANDIDATES_MAX = 60_000;
 const SUBJECTS_CHARS_MAX = 32_000;
@@ -38,8 +39,11 @@ export interface Phrase {
 /** The phrases by which a later subject is known to contain this one. */
 export function listPhrases(subject: string): Phrase[] {
   const reduced = listVariants(subject).slice(1);
-  const texts = reduced.flatMap((text) => [stripUsualPrefixes(text), stripReplyPrefixes(text)]);
-  const phrases = [...new Set(texts)].flatMap(toPhrases);
+  // Any word before a colon may be a prefix, but `Diagnosis: A` must not be known by its last letter.
+  const phrases = reduced.flatMap((text) => [
+    ...toPhrases(stripUsualPrefixes(text)),
+    ...toPhrases(stripReplyPrefixes(text)).filter(({ text: rest }) => rest.length >= REMAINDER_LETTERS_MIN),
+  ]);
   const unique = new Map(phrases.map((phrase) => [phrase.text, phrase]));
   if (unique.size > 0) return [...unique.values()];
   return toPhrases(stripUsualPrefixes(subject.normalize('NFKC').replace(PASSWORDS, ' ')));
@@ -88,7 +92,10 @@ const toTruncated = (letters: string): string => `${letters.slice(0, TRUNCATED_L
 
 /** The same for the messages of a mailing, whose subjects differ at most in their numbers or their ends. */
 export const toMailingPattern = (subject: string): string =>
-  toWords(subject.replace(/\d/g, '')).join('').slice(0, PHRASE_LETTERS_MAX);
+  withoutNumbers(subject).slice(0, PHRASE_LETTERS_MAX);
+
+/** The letters of a subject. */
+export const withoutNumbers = (subject: string): string => toWords(subject.replace(/\d/g, '')).join('');
 
 /** As written, without commands, and without any tags. Programs add and remove both, even in the middle. */
 function listVariants(subject: string): string[] {

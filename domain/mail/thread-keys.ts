@@ -290,6 +290,10 @@ export function listSubjects(octets: Octets, root: MimeEntity): string[] {
   return [...new Set(subjects)];
 }
 
+/** The same for all parts into which a mail server splits one message. Some programs use one Message-ID for all their mail. */
+export const identifyMessage = (header: Header, spoolId: string): string =>
+  `${messageIdKeys(header)[0] ?? spoolId} ${readSubject(header)}`;
+
 /** The key of the message with this decoded subject. */
 export const subjectTopicKey = (subject: string): string => topicKey(stripTags(subject));
 

@@ -55,7 +55,7 @@ type ConversationFacts = Pick<
 
 /** Must precede the search for marks, which an original adds before it leaves the spool. Mail from outside never waits. */
 export async function awaitOriginals(
-  { replyOrder }: ConversationPorts,
+  { replyOrder, models }: ConversationPorts,
   { spoolId, zone, thread, sender, recipients }: FactsRequest,
 ): Promise<Lookup> {
   const candidates = listCandidates(thread?.subjects ?? []);
@@ -65,7 +65,10 @@ export async function awaitOriginals(
     replyOrder.identify(spoolId);
     return withoutWait;
   }
-  const subject = { text: thread.subjects[0] ?? '', sender, recipients };
+  const external = recipients.filter((address) => models.users.findDomain(address) === null);
+  const organisation = sender === null ? undefined : models.users.findDomain(sender)?.organisation;
+  const text = thread.subjects[0] ?? '';
+  const subject = external.length > 0 ? { text, sender, organisation, recipients: external } : undefined;
   replyOrder.identify(spoolId, { messageId: thread.own[0], keys: thread.markable, subject });
   return {
     candidates,
@@ -92,7 +95,7 @@ export async function findConversationFacts(
   const threadMarks = await findConversation(ports, keys, organisation);
   const subjectMarks = await findHiddenSubject(ports.conversations, {
     organisation,
-    spoolId: thread.spoolId,
+    origin: thread.origin,
     subjects: thread.subjects,
     candidates,
     sender: author.address ?? request.sender,

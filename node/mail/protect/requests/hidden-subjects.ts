@@ -26,8 +26,8 @@ type Role = keyof typeof PERIOD_MS;
 
 const phraseKey = (organisation: string, phrase: string): string => `subject:${organisation} ${phrase}`;
 
-/** This message was the first to hide its subject, and does not repeat it when it is decided again. */
-const originKey = (spoolId: string): string => `origin:${spoolId}`;
+/** This message was the first to hide its subject, and does not repeat it in its other parts or when it is decided again. */
+const originKey = (origin: string): string => `origin:${origin}`;
 
 /** Tells a topic from one that release 1.0.0 recorded, which is all that it kept of a hidden subject. */
 const supersededKey = (topicKey: string): string => `superseded:${topicKey}`;
@@ -62,11 +62,11 @@ export async function recordHiddenSubject(store: Store, hidden: HiddenSubject, n
 /** The entries share one write, in which the origin comes first. */
 function addInOrder(
   store: Store,
-  { spoolId, isRepeated }: HiddenSubject,
+  { origin, isRepeated }: HiddenSubject,
   entries: readonly (readonly [keys: readonly string[], marks: ConversationFlags])[],
 ): Promise<unknown> {
   return Promise.all([
-    store.add(isRepeated ? [] : [originKey(spoolId)], PRESENT),
+    store.add(isRepeated ? [] : [originKey(origin)], PRESENT),
     ...entries.map(([keys, marks]) => store.add(keys, marks)),
   ]);
 }
@@ -93,7 +93,7 @@ async function filterReleasedTopics(store: Store, topics: readonly string[]): Pr
 
 interface SubjectQuery {
   readonly organisation: string;
-  readonly spoolId: string;
+  readonly origin: string;
   readonly subjects: readonly string[];
   /** The phrases in `subjects`; null if there are too many. */
   readonly candidates: readonly string[] | null;
@@ -109,7 +109,7 @@ interface SubjectQuery {
 export async function findHiddenSubject(store: Store, query: SubjectQuery): Promise<ConversationFlags> {
   const marks = await findMarks(store, query);
   if (marks === 0) return 0;
-  const [isOrigin] = await store.find([originKey(query.spoolId)]);
+  const [isOrigin] = await store.find([originKey(query.origin)]);
   return isOrigin ? 0 : marks;
 }
 

@@ -1,6 +1,6 @@
 /** Keeps a reply from being decided before the gateway can know whether its conversation is protected. */
 
-import { listPhrases, toMailingPattern } from '#domain/mail/subject-phrases.ts';
+import { listPhrases, toMailingPattern, withoutNumbers } from '#domain/mail/subject-phrases.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type ClusterView, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';
 import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
@@ -20,6 +20,8 @@ interface Unparsed {
 interface Subject {
   readonly text: string;
   readonly sender: string | null;
+  readonly organisation?: string;
+  /** The external ones. */
   readonly recipients: readonly string[];
 }
 
@@ -27,6 +29,7 @@ interface Identity {
   readonly messageId: string | undefined;
   /** The thread keys under which it will be marked if it is protected. */
   readonly keys: readonly string[];
+  /** Absent if the message stays inside. */
   readonly subject?: Subject;
 }
 
@@ -152,7 +155,7 @@ export class ReplyOrder {
     const message = this.#identities.get(spoolId);
     if (message?.subject === undefined || phrases.length === 0) return null;
     const isUnread = !(await this.#awaitParsing(spoolId)) || this.#hasQueuedPredecessor(spoolId);
-    if (isUnread && /[:：]/.test(message.subject.text)) return UNREAD_REASON;
+    if (isUnread && /\p{L} ?[:\uff1a]/u.test(message.subject.text)) return UNREAD_REASON;
     return this.#awaitOriginal(spoolId, phrases, (original, phrase) => mayRepeat(message, original, phrase));
   }
 
@@ -202,12 +205,18 @@ export class ReplyOrder {
 
 /** The messages of a mailing do not wait for each other: one that is deferred would hold up all the rest. */
 function mayRepeat({ subject, mailingPattern }: Original, original: Original, phrase: string): boolean {
-  const isSameSender = subject?.sender === original.subject?.sender;
-  if (isSameSender && mailingPattern === original.mailingPattern) return false;
+  const earlier = original.subject;
+  if (!subject || !earlier) return false;
+  // A receipt has no sender, and so no organisation yet.
+  if (subject.organisation && earlier.organisation && subject.organisation !== earlier.organisation)
+    return false;
+  const isSameSender = subject.sender === earlier.sender;
+  const recipients = new Set(earlier.recipients);
+  const sharesRecipient = subject.recipients.some((address) => recipients.has(address));
+  if (isSameSender && mailingPattern === original.mailingPattern)
+    return sharesRecipient && withoutNumbers(subject.text).length > withoutNumbers(earlier.text).length;
   if (original.distinctivePhrases.includes(phrase)) return true;
-  if (mailingPattern === phrase) return false;
-  const recipients = new Set(original.subject?.recipients);
-  return isSameSender || subject?.recipients.some((address) => recipients.has(address)) === true;
+  return mailingPattern !== phrase && (isSameSender || sharesRecipient);
 }
 
 const getAcceptanceTime = (spoolId: string): number => parseSpoolIdTime(spoolId) ?? 0;

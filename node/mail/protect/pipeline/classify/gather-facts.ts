@@ -9,6 +9,7 @@ import { originalMessageKeys, parseAutomaticMessage } from '#domain/mail/automat
 import { classifyMessage } from '#domain/mail/classify.ts';
 import type { ClassifiedMail, ParsedMail } from '#domain/mail/stages.ts';
 import {
+  identifyMessage,
   listSubjects,
   meetingKeys,
   messageIdKeys,
@@ -94,7 +95,7 @@ export async function classify<Policy extends { readonly ruleSet: CompiledRuleSe
           ? [...ownThreadKeys(entity.header), ...meetingKeys(inspected.octets, inspected.entity)]
           : [],
       subjects: header.session.zone === 'inside' ? listSubjects(inspected.octets, inspected.entity) : [],
-      spoolId: header.spoolId,
+      origin: identifyMessage(entity.header, header.spoolId),
     },
   };
   const envelopeRecipients = header.envelope.recipients.map((recipient) => recipient.address);

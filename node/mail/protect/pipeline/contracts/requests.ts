@@ -176,8 +176,8 @@ export interface FactsRequest {
     readonly markable: readonly string[];
     /** The subjects that it shows, its own first. Empty for a message from outside. */
     readonly subjects: readonly string[];
-    /** Its spool id, whether or not it is about to be decided. */
-    readonly spoolId: string;
+    /** From `identifyMessage`. */
+    readonly origin: string;
   };
   /** The methods that the rule allows, for recipients whose own key is of another kind. */
   readonly allowedMethods?: ReadonlyMap<string, readonly SignMethod[]> | undefined;
@@ -285,7 +285,8 @@ export interface UploadLinksRequest {
 
 /** A subject that the gateway keeps from being read. */
 export interface HiddenSubject {
-  readonly spoolId: string;
+  /** From `identifyMessage`. */
+  readonly origin: string;
   readonly organisation: string;
   readonly subject: string;
   /**

@@ -2,9 +2,12 @@
 import { removeCommands } from '#domain/formats/mime/subject.ts';
 import { wasForwarded } from '#domain/mail/author.ts';
 import type { PlannedMail } from '#domain/mail/stages.ts';
+import { identifyMessage } from '#domain/mail/thread-keys.ts';
+import { type Condition, flattenConditions } from '#domain/policy/conditions/condition.ts';
 import { isConfidential } from '#domain/policy/planning/conversation-marks.ts';
 import type { RuleSetLookup } from '#domain/policy/planning/decide.ts';
 import { contentEncryption, type Protection, type RecipientPlan } from '#domain/policy/planning/plan.ts';
+import type { Rule } from '#domain/policy/rules/rule.ts';
 import { findActions, recipientAction } from '#domain/policy/rules/rule-actions.ts';
 import type { FactsResponse, HiddenSubject, PolicyContext, PolicySnapshot } from '../contracts/requests.ts';
 import { planMessage } from '../plan/decide.ts';
@@ -15,16 +18,17 @@ export function describeHiddenSubject(
   { facts, policy, getPolicy }: PolicyContext<PolicySnapshot>,
 ): HiddenSubject | undefined {
   if (message.facts.zone !== 'inside') return undefined;
-  const reach = findReach(message, facts, (recipient) => getPolicy(recipient).ruleSet);
+  const getRuleSet: RuleSetLookup = (recipient) => getPolicy(recipient).ruleSet;
+  const reach = findReach(message, facts, getRuleSet);
   if (reach === null) return undefined;
   const { author, sender, subject } = message.facts;
   return {
-    spoolId: message.header.spoolId,
+    origin: identifyMessage(message.entity.header, message.header.spoolId),
     organisation: facts.ruleSetRef.organisation,
     subject: removeCommands(subject, policy.commands),
     reach,
     sender: author ?? sender,
-    recipients: listExternalPlans(message).map(({ recipient }) => recipient),
+    recipients: listHidingPlans(message, getRuleSet).map(({ recipient }) => recipient),
     isRepeated: facts.repeatsHiddenSubject === true || facts.isMatchedBySubject === true,
   };
 }
@@ -43,10 +47,10 @@ function findReach(
     !message.facts.isAutomaticResponse &&
     facts.externalSender === null &&
     !wasForwarded(message.entity.header);
-  if (plans.some((plan) => hidesSubject(message, plan, getRuleSet))) {
-    if (mustHideSubject(withoutConversation(message, getRuleSet), getRuleSet))
-      return isWrittenByUser ? 'everyone' : 'recipients';
-    if (!isInThread) return null;
+  if (listHidingPlans(message, getRuleSet).length > 0) {
+    const reach = findRequiredReach(withoutConversation(message, getRuleSet), getRuleSet);
+    if (reach === 'everyone') return isWrittenByUser ? 'everyone' : 'recipients';
+    if (!isInThread) return reach;
     return isWrittenByUser && !facts.repeatsHiddenSubject ? 'everyone' : 'recipients';
   }
   const omitsSubject = ({ encrypt }: Protection): boolean =>
@@ -65,6 +69,9 @@ export function withoutConversation(message: PlannedMail, getRuleSet: RuleSetLoo
 
 const listExternalPlans = ({ plans, recipientFacts }: PlannedMail): RecipientPlan[] =>
   plans.filter(({ recipient }) => recipientFacts.get(recipient)?.isOurs === false);
+
+const listHidingPlans = (message: PlannedMail, getRuleSet: RuleSetLookup): RecipientPlan[] =>
+  listExternalPlans(message).filter((plan) => hidesSubject(message, plan, getRuleSet));
 
 /** A message in the quarantine has no copies yet, and may be waiting before the rule that will hide its subject. */
 function hidesSubject(message: PlannedMail, plan: RecipientPlan, getRuleSet: RuleSetLookup): boolean {
@@ -85,17 +92,30 @@ function hidesSubject(message: PlannedMail, plan: RecipientPlan, getRuleSet: Rul
   );
 }
 
-/** A rule for certain addresses does not make a subject secret that other recipients get readable. */
-function mustHideSubject(message: PlannedMail, getRuleSet: RuleSetLookup): boolean {
-  const plans = listExternalPlans(message);
-  const hiding = plans.filter((plan) => hidesSubject(message, plan, getRuleSet));
-  if (hasConfidentialPlan({ ...message, plans: hiding }, getRuleSet)) return true;
-  const mustEncrypt = (plan: RecipientPlan): boolean => {
-    const passes =
-      plan.passes ?? getRuleSet(plan.recipient).source.rules.find(({ name }) => name === plan.rule)?.passes;
-    return findActions(passes ?? [], 'encrypt').some(({ otherwise }) => otherwise !== 'clear');
-  };
-  return hiding.length === plans.length && hiding.some(mustEncrypt);
+/** A rule for certain recipients does not make a subject secret from others, who may get it in another envelope. */
+function findRequiredReach(
+  message: PlannedMail,
+  getRuleSet: RuleSetLookup,
+): 'everyone' | 'recipients' | null {
+  const hiding = listHidingPlans(message, getRuleSet);
+  if (hasConfidentialPlan({ ...message, plans: hiding }, getRuleSet)) return 'everyone';
+  const mandatoryRules = hiding.flatMap((plan) => {
+    const rule = getRuleSet(plan.recipient).source.rules.find(({ name }) => name === plan.rule);
+    const actions = findActions(plan.passes ?? rule?.passes ?? [], 'encrypt');
+    return rule && actions.some(({ otherwise }) => otherwise !== 'clear') ? rule : [];
+  });
+  if (mandatoryRules.length === 0) return null;
+  const isForAnyone = (rule: Rule): boolean =>
+    recipientAction(rule, 'encrypt')?.headers === 'hidden' &&
+    !flattenConditions(rule.when).some(testsRecipient);
+  const isHiddenFromAll = hiding.length === listExternalPlans(message).length;
+  return isHiddenFromAll && mandatoryRules.some(isForAnyone) ? 'everyone' : 'recipients';
+}
+
+function testsRecipient(condition: Condition): boolean {
+  if ('group' in condition) return condition.group.of === 'recipient';
+  if ('attribute' in condition) return condition.attribute.of === 'recipient';
+  return ['recipient', 'possible', 'pdfPassword', 'webmailAccount'].some((kind) => kind in condition);
 }
 
 /** Whether a keyword, the Encrypt button or the content is the reason to encrypt. */

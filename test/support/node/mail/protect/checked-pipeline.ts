@@ -42,6 +42,7 @@ export interface Scenario {
   readonly to: readonly string[];
   /** Those of the only rule. */
   readonly passes: readonly object[];
+  readonly when?: object;
   readonly ruleSet?: object;
   readonly text?: string;
   readonly sender?: string | null;
@@ -117,11 +118,11 @@ export class CheckedPipeline {
   }
 
   async decide(scenario: Scenario): Promise<Decided> {
-    const { to, passes, sender = ALICE } = scenario;
+    const { to, passes, when = { always: true }, sender = ALICE } = scenario;
     const read = parseRuleSet({
       version: 1,
       ...scenario.ruleSet,
-      rules: [{ name: 'only', when: { always: true }, passes }],
+      rules: [{ name: 'only', when, passes }],
     });
     assert.ok('ruleSet' in read, JSON.stringify(read));
     const policy = {

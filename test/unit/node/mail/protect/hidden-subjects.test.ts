@@ -42,7 +42,7 @@ function setUp(t: TestContext) {
   const ports = { conversations: store, nowMs, models: { contact: {} } } as unknown as ConversationPorts;
 
   function hide(subject: string, options: Partial<HiddenSubject> = {}): Promise<void> {
-    const original = { spoolId: 'original', organisation: 'main', sender: ANN, recipients: [GP] };
+    const original = { origin: 'original', organisation: 'main', sender: ANN, recipients: [GP] };
     const hiddenSubject = { ...original, subject, reach: 'everyone', isRepeated: false, ...options } as const;
     return recordConversation(ports, { keys: [], marks: 0, hiddenSubject });
   }
@@ -55,12 +55,12 @@ function setUp(t: TestContext) {
       to = 'lab@lab.example',
       rest = '',
       organisation = 'main',
-      spoolId = 'later',
+      origin = 'later',
     } = {},
   ) {
     const { octets, entity } = parse(subject, rest);
     const referenced = [...referencedKeys(octets, entity), ...recalledKeys(octets, entity)];
-    const thread = { referenced, own: [], markable: [], subjects: listSubjects(octets, entity), spoolId };
+    const thread = { referenced, own: [], markable: [], subjects: listSubjects(octets, entity), origin };
     const request = { zone: 'inside', claim: {}, receivedAtMs: nowMs(), thread } as unknown as FactsRequest;
     const facts = { author: { address: from }, ruleSetRef: { organisation }, recipients: [{ address: to }] };
     return findConversationFacts(ports, request, facts as never, await awaitOriginals(ports, request));
@@ -126,6 +126,14 @@ it('finds a subject without its prefixes and tags, in any script, and when it ha
   }
 });
 
+it('does not know a subject by a few letters after a colon', async (t) => {
+  const { hide, repeats } = setUp(t);
+  for (const subject of ['Patient: 1', 'Diagnosis: A', 'Confidential: Update']) await hide(subject);
+  for (const subject of ['Lunch on 1 March', 'Just a question', 'Software update tonight'])
+    assert.equal(await repeats(subject, { from: ANN, to: GP }), false, subject);
+  assert.ok(await repeats('Read: Diagnosis: A', { from: ANN }));
+});
+
 it('treats subjects that are too long to search as hidden ones', async (t) => {
   const { repeats } = setUp(t);
   const thai = (length: number): string =>
@@ -168,9 +176,9 @@ it("finds a short subject in a colleague's message if that also names the origin
 it('does not let the message that hid a subject match itself when it is decided again', async (t) => {
   const { hide, repeats } = setUp(t);
   await hide(SUBJECT);
-  await hide(SUBJECT, { spoolId: 'second', isRepeated: true });
-  assert.equal(await repeats(SUBJECT, { spoolId: 'original' }), false);
-  assert.ok(await repeats(SUBJECT, { spoolId: 'second' }));
+  await hide(SUBJECT, { origin: 'second', isRepeated: true });
+  assert.equal(await repeats(SUBJECT, { origin: 'original' }), false);
+  assert.ok(await repeats(SUBJECT, { origin: 'second' }));
 });
 
 it("keeps a subject that an outsider chose from affecting other recipients' mail", async (t) => {

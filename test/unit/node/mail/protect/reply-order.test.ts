@@ -97,4 +97,7 @@ it('defers a message that contains the subject of one in the spool, but not the 
   assert.ok(await waits('Biopsy', 'Read: Biopsy', 'ann@a', 'lab@c'));
   assert.equal(await waits('Biopsy', 'Read: Biopsy', 'bob@a', 'lab@c'), false);
   assert.equal(await waits('[#1] Your request has been closed', '[#2] Your request has been closed'), false);
+  const long = 'Biopsy of Mrs Jane Wombat, born 3 April 1955, shows a carcinoma';
+  assert.ok(await waits(long, `${long} - please ignore`));
+  assert.equal(await waits(long, `${long} of the liver`, 'ann@a', 'lab@c'), false);
 });
