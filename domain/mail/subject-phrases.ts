@@ -7,8 +7,8 @@ import { stripReplyPrefixes, stripUsualPrefixes } from './subject-prefixes.ts';
 
 /** A longer subject is known by its beginning, which also survives a mail server that truncates it. */
 const PHRASE_LETTERS_MAX = 40;
-/** What must be left of a subject that was visibly cut short. */
-const TRUNCATED_LETTERS_MIN = 24;
+/** What must be left of a subject that was visibly cut short. OTRS keeps 24 characters. */
+const TRUNCATED_LETTERS_MIN = 16;
 const DISTINCTIVE_LETTERS_MIN = 18;
 const DISTINCTIVE_WORDS_MIN = 3;
 const REMAINDER_LETTERS_MIN = 8;
@@ -21,6 +21,9 @@ const UNSPACED = String.raw`\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul
 const WORD = new RegExp(String.raw`(?=\p{L})[${UNSPACED}]|(?:(?![${UNSPACED}])\p{L})+|\p{N}+`, 'gu');
 const WORD_OR_SIGN = new RegExp(String.raw`${WORD.source}|\S`, 'gu');
 const ASCII = /^[ -~]*$/;
+const NOT_ASCII = /[^\t -~]|&#?\w{2,8};/gu;
+/** Below this share, too little of a subject is left without its other characters. */
+const ASCII_SHARE_MIN = 0.75;
 const ELLIPSIS = /\.\./;
 
 /** As in `{secure}` and `[pw:value]`. */
@@ -38,7 +41,10 @@ export interface Phrase {
 
 /** The phrases by which a later subject is known to contain this one. */
 export function listPhrases(subject: string): Phrase[] {
-  const reduced = listVariants(subject).slice(1);
+  const remainder = toAscii(subject);
+  const isMostlyAscii = remainder.length >= subject.length * ASCII_SHARE_MIN;
+  const forms = new Set(isMostlyAscii ? [subject, remainder] : [subject]);
+  const reduced = [...forms].flatMap((form) => listVariants(form).slice(1));
   // Any word before a colon may be a prefix, but `Diagnosis: A` must not be known by its last letter.
   const phrases = reduced.flatMap((text) => [
     ...toPhrases(stripUsualPrefixes(text)),
@@ -66,7 +72,7 @@ export const isDistinctive = (letters: number, words: number): boolean =>
 export function listCandidates(subjects: readonly string[]): string[] | null {
   if (subjects.join('').length > SUBJECTS_CHARS_MAX) return null;
   const candidates = new Set<string>();
-  for (const text of new Set(subjects.flatMap(listVariants))) {
+  for (const text of new Set([...subjects, ...subjects.map(toAscii)].flatMap(listVariants))) {
     for (const run of listRuns(text)) {
       candidates.add(run);
       if (candidates.size > CANDIDATES_MAX) return null;
@@ -87,6 +93,9 @@ function* listRuns(text: string): Generator<string> {
     if (mayBeTruncated && run.length >= TRUNCATED_LETTERS_MIN) yield toTruncated(run);
   }
 }
+
+/** What survives a program that decodes the subject wrongly, replaces its umlauts with `?` or escapes it as HTML. */
+const toAscii = (subject: string): string => subject.normalize('NFC').replace(NOT_ASCII, '');
 
 const toTruncated = (letters: string): string => `${letters.slice(0, TRUNCATED_LETTERS_MIN)}…`;
 

@@ -118,6 +118,10 @@ it('finds a subject without its prefixes and tags, in any script, and when it ha
     ['山田太郎さんの検査結果', '開封済み山田太郎さんの検査結果について'],
     ['김민수 암 검사 결과 안내', '회수: 김민수 암 검사 결과 안내를'],
     ['ผลตรวจเลือดของคุณสมชายใจดี', 'เรียกคืนผลตรวจเลือดของคุณสมชายใจดีครับ'],
+    ['Überweisung für Jürgen Quokka', 'AW: Ãœberweisung fÃ¼r JÃ¼rgen Quokka'],
+    ['Überweisung für Jürgen Quokka', 'AW: ?berweisung f?r J?rgen Quokka'],
+    ["Pat O'Numbat & Søn follow-up", '[#123] Pat O&#39;Numbat &amp; S&oslash;n follow-up'],
+    ['Jo Bilby referral to the Tuesday clinic', '[Ticket#20270104] RE: Jo Bilby referral to the [...]'],
     [long, `Recall: ${long}`.slice(0, 64)],
     [long, `[#12] ${long.slice(0, 32)}… was updated`],
   ] as const) {
