@@ -43,7 +43,7 @@ export interface Phrase {
 export function listPhrases(subject: string): Phrase[] {
   const remainder = toAscii(subject);
   const isMostlyAscii = remainder.length >= subject.length * ASCII_SHARE_MIN;
-  const forms = new Set(isMostlyAscii ? [subject, remainder] : [subject]);
+  const forms = new Set([subject, spellOutUmlauts(subject), ...(isMostlyAscii ? [remainder] : [])]);
   const reduced = [...forms].flatMap((form) => listVariants(form).slice(1));
   // Any word before a colon may be a prefix, but `Diagnosis: A` must not be known by its last letter.
   const phrases = reduced.flatMap((text) => [
@@ -72,7 +72,11 @@ export const isDistinctive = (letters: number, words: number): boolean =>
 export function listCandidates(subjects: readonly string[]): string[] | null {
   if (subjects.join('').length > SUBJECTS_CHARS_MAX) return null;
   const candidates = new Set<string>();
-  for (const text of new Set([...subjects, ...subjects.map(toAscii)].flatMap(listVariants))) {
+  for (const text of new Set(
+    subjects
+      .flatMap((subject) => [subject, spellOutUmlauts(subject), toAscii(subject)])
+      .flatMap(listVariants),
+  )) {
     for (const run of listRuns(text)) {
       candidates.add(run);
       if (candidates.size > CANDIDATES_MAX) return null;
@@ -96,6 +100,12 @@ function* listRuns(text: string): Generator<string> {
 
 /** What survives a program that decodes the subject wrongly, replaces its umlauts with `?` or escapes it as HTML. */
 const toAscii = (subject: string): string => subject.normalize('NFC').replace(NOT_ASCII, '');
+
+const spellOutUmlauts = (subject: string): string =>
+  subject
+    .normalize('NFD')
+    .replace(/([aou])\u0308/gi, '$1e')
+    .normalize('NFC');
 
 const toTruncated = (letters: string): string => `${letters.slice(0, TRUNCATED_LETTERS_MIN)}…`;
 

@@ -122,6 +122,8 @@ it('finds a subject without its prefixes and tags, in any script, and when it ha
     ['Überweisung für Jürgen Quokka', 'AW: ?berweisung f?r J?rgen Quokka'],
     ["Pat O'Numbat & Søn follow-up", '[#123] Pat O&#39;Numbat &amp; S&oslash;n follow-up'],
     ['Jo Bilby referral to the Tuesday clinic', '[Ticket#20270104] RE: Jo Bilby referral to the [...]'],
+    ['Befund Jörg Müller Station 4', 'WG: Befund Joerg Mueller Station 4'],
+    ['Befund Goetz Kaefer Station 5', 'WG: Befund Götz Käfer Station 5'],
     [long, `Recall: ${long}`.slice(0, 64)],
     [long, `[#12] ${long.slice(0, 32)}… was updated`],
   ] as const) {
