@@ -213,13 +213,11 @@ function requireUnreadable(source: FloorSource, context: PlanContext): Floor {
   ];
 }
 
-/** A copy for an address that a rule names in `deliverTo`, such as an archive, is the administrator's choice. */
+/** An archive's copy is the rule's affair: one besides the recipient's, or one for a recipient that the rule treats as an archive. */
 function isForExternalRecipient(copy: Copy, delivery: Delivery, context: PlanContext): boolean {
   const isOwn = isSameAddress(copy.deliverTo, delivery.recipient);
   const isRedirected =
-    copy.protectFor !== undefined &&
-    delivery.end.kind === 'delivered' &&
-    !context.factsByAddress?.get(copy.protectFor)?.comesBack;
+    delivery.end.kind === 'delivered' && !context.factsByAddress?.get(copy.deliverTo)?.comesBack;
   return (isOwn ? !copy.isJournal : isRedirected) && leavesForRecipient(copy, delivery, context);
 }
 

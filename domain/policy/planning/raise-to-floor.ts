@@ -7,17 +7,35 @@ import type { HeaderEdit } from '../actions.ts';
 import { includesReason, type Reason, reason } from '../reasons.ts';
 import { subjectHidingAction } from '../steps/protected-reply.ts';
 import type { PlanContext } from './context.ts';
-import { type Floor, findShortfall, requiredByButton, requirementsOf } from './floor.ts';
+import {
+  type Floor,
+  findShortfall,
+  hasConversationOverride,
+  requiredByButton,
+  requirementsOf,
+} from './floor.ts';
 import { bounceOrQuarantine, type Copy, type RecipientPlan, withReasons } from './plan.ts';
 import { PROTECTION_LEVEL } from './protection-order.ts';
 import { planStrictest, withSecureCommand } from './variants.ts';
 
 export function raiseToFloor(context: PlanContext, floor: Floor): RecipientPlan {
   const plan = withSubjectReplaced(keepButtonPromise(context, floor), floor);
+  if (isHiddenSubjectOverridden(context, plan))
+    return withReasons(
+      plan,
+      reason('step.conversationOverridden', { command: context.ruleSet.source.conversationOverride ?? '' }),
+    );
   if (!findShortfall(requirementsOf(floor, 'hidden-subject'), plan)) return plan;
   const addedEncryption = subjectHidingAction(context.ruleSet);
   return keepButtonPromise({ ...context, addedEncryption }, floor);
 }
+
+/** The trace must record the override, also where no rule for conversations has done so. */
+const isHiddenSubjectOverridden = (context: PlanContext, { reasons }: RecipientPlan): boolean =>
+  context.mail.repeatsHiddenSubject === true &&
+  hasConversationOverride(context) &&
+  context.mail.conversation !== 'portal' &&
+  !reasons.some((step) => includesReason(step, 'step.conversationOverridden'));
 
 /** Where the rules would break the promise, they are applied again with the command `secure`. Failing that, the message bounces. */
 function keepButtonPromise(context: PlanContext, floor: Floor): RecipientPlan {
@@ -56,7 +74,7 @@ const explainsBounce = (step: Reason): boolean =>
 
 /** Hiding the subject of an encrypted copy needs no other rule or key. */
 function withSubjectHidden(plan: RecipientPlan, { recipient }: PlanContext, floor: Floor): RecipientPlan {
-  const requirement = floor.find(({ minimum }) => minimum.level === PROTECTION_LEVEL.subjectHidden);
+  const requirement = floor.findLast(({ minimum }) => minimum.level === PROTECTION_LEVEL.subjectHidden);
   // The recipient's profile hides it already, except in forwarded copies.
   const isAffected = (copy: Copy): boolean =>
     requirement?.appliesTo(copy, plan) === true &&
@@ -67,9 +85,8 @@ function withSubjectHidden(plan: RecipientPlan, { recipient }: PlanContext, floo
       isAffected(copy) ? { ...copy, protection: { ...copy.protection, headers: 'hidden' } } : copy,
   );
   const step =
-    requirement.source === 'conversation' ? 'step.conversationHidesSubject' : 'step.repeatsHiddenSubject';
-  const isExplained = plan.reasons.some((earlier) => includesReason(earlier, step));
-  return isExplained ? { ...plan, copies } : withReasons({ ...plan, copies }, reason(step));
+    requirement.source === 'conversation' ? 'step.conversationHidesSubject' : 'step.hidesRepeatedSubject';
+  return withReasons({ ...plan, copies }, reason(step));
 }
 
 /** The placeholder of RFC 9788 §3.2.1. */

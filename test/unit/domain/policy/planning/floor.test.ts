@@ -90,6 +90,7 @@ describe('the floor', () => {
       assert.equal(violated(situation, HIDDEN, PLAIN), source);
       assert.equal(violated(situation, copy({ stripping: 'quotes' })), source);
       assert.equal(violated(situation, redirectedTo(VAULT)), source);
+      assert.equal(violated(situation, copy({}, { deliverTo: VAULT })), source);
       assert.equal(violated(situation, HIDDEN), undefined);
       assert.equal(violated(situation, copy({ stripping: 'all' })), undefined);
     });
@@ -234,6 +235,14 @@ describe('a message that repeats a hidden subject', () => {
       method(planRecipient(rules, { ...repeat, commands: new Set(['plain']) }, keyless)),
       'null copied',
     );
+  });
+
+  it('has the override in its trace, once, with or without a rule for conversations', () => {
+    const lifted = { ...repeat, conversation: 'encrypted', commands: new Set(['plain']) };
+    for (const rules of [[RELAY], [CONVERSATION, RELAY]]) {
+      const { reasons } = planRecipient(compileRules(rules, WITH_OVERRIDE), lifted, partner);
+      assert.equal(reasons.filter(({ code }) => code === 'step.conversationOverridden').length, 1);
+    }
   });
 
   it('keeps the method of a rule that encrypts it anyway', () => {
