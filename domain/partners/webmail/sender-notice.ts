@@ -71,6 +71,8 @@ export interface SenderNotice {
   readonly customText?: NoticeText | undefined;
   /** The findings of content rules, if they decided the outcome. */
   readonly findings?: readonly ContentFinding[];
+  /** It was encrypted because its subject contains a hidden one. */
+  readonly repeatsSubject?: boolean;
   /** Set on the last notice that content causes before a pause. */
   readonly pausedUntilMs?: number | undefined;
   /** Absent if nothing can be recalled. */
@@ -129,8 +131,9 @@ export function buildSenderNotice(notice: SenderNotice): NoticeContent & { reado
   };
 }
 
-function contentTexts({ language, findings = [], pausedUntilMs, timeZone = 'UTC' }: SenderNotice): string[] {
-  if (findings.length === 0) return [];
+function contentTexts(notice: SenderNotice): string[] {
+  const { language, findings = [], repeatsSubject, pausedUntilMs, timeZone = 'UTC' } = notice;
+  if (findings.length === 0) return repeatsSubject ? [noticeTexts(language)('content.repeatedSubject')] : [];
   const explanation = formatContentExplanation(language, findings);
   if (pausedUntilMs === undefined) return [explanation];
   const time = formatZonedTime(pausedUntilMs, language, timeZone);

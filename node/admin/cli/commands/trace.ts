@@ -308,15 +308,16 @@ const METHODS: Readonly<Record<string, string>> = {
 /** The deciding factor, in one sentence. */
 function formatSummary(summary: NonNullable<Trace['answers'][number]>): string {
   const rule = summary.rule === '' ? 'no rule' : `the rule "${summary.rule}"`;
+  const byRule = summary.rule === '' ? '' : `, as required by ${rule}`;
   switch (summary.kind) {
     case 'encrypted':
-      return `Encrypted with ${METHODS[summary.method] ?? summary.method}${summary.rule === '' ? '' : `, as required by ${rule}`}.`;
+      return `Encrypted with ${METHODS[summary.method] ?? summary.method}${byRule}.`;
     case 'mailbox':
-      return `Routed to the recipient's webmail mailbox, as required by ${rule}.`;
+      return `Routed to the recipient's webmail mailbox${byRule}.`;
     case 'tls':
-      return `Delivered over verified TLS, as required by ${rule}.`;
+      return `Delivered over verified TLS${byRule}.`;
     case 'tls-bound':
-      return `May be sent only over verified TLS, as required by ${rule}.`;
+      return `May be sent only over verified TLS${byRule}.`;
     case 'encrypted-before':
       return 'Not encrypted again: the sender had already encrypted it.';
     case 'not-possible':

@@ -9,7 +9,7 @@ import { ALREADY_PROCESSED } from '#node/mail/protect/pipeline/contracts/report.
 import { type CopyTrace, failureCause, mayBeDueToRule, type RecipientTrace } from './trace-model.ts';
 import { classifyProtection } from './trace-terms.ts';
 
-/** `method` is smime, openpgp or pdf. `rule` is empty if no rule applied. */
+/** `method` is smime, openpgp or pdf. `rule` is empty if the outcome is not due to a rule. */
 export type OutcomeExplanation =
   | { readonly kind: 'encrypted'; readonly method: string; readonly rule: string }
   /** Delivered to the recipient's webmail mailbox. */
@@ -70,6 +70,8 @@ export const isEncryptedBySender = (decision: RecipientDecision): boolean =>
 export const isSecondPass = ({ reasons }: Pick<RecipientDecision, 'reasons'>): boolean =>
   reasons.includes(ALREADY_PROCESSED);
 
+const ADDED_ENCRYPTION_STEPS = ['step.repeatsHiddenSubject', 'step.portalReply', 'step.visitorReply'];
+
 export function explainOutcome(decision: RecipientDecision): OutcomeExplanation {
   const { rule: name, end, why, copies } = decision;
   const rule = name ?? '';
@@ -92,9 +94,12 @@ export function explainOutcome(decision: RecipientDecision): OutcomeExplanation 
     (protection) => protection === 'signed' || protection === 'clear' || protection === 'untouched',
   );
   const tlsCopy = copies.find(({ protection }) => classifyProtection(protection) === 'tls');
-  if (tlsCopy && !hasUnencrypted) return { kind: tlsCopy.status === 'delivered' ? 'tls' : 'tls-bound', rule };
-  if (method && !hasUnencrypted) return { kind: 'encrypted', method, rule };
-  if (protections.includes('webmail') && !hasUnencrypted) return { kind: 'mailbox', rule };
+  // The rule itself would have sent the message unencrypted.
+  const requiredBy = ADDED_ENCRYPTION_STEPS.some(hasStepPrefix) ? '' : rule;
+  if (tlsCopy && !hasUnencrypted)
+    return { kind: tlsCopy.status === 'delivered' ? 'tls' : 'tls-bound', rule: requiredBy };
+  if (method && !hasUnencrypted) return { kind: 'encrypted', method, rule: requiredBy };
+  if (protections.includes('webmail') && !hasUnencrypted) return { kind: 'mailbox', rule: requiredBy };
   if (hasStepPrefix('step.stripped.'))
     return { kind: 'stripped', removed: hasStepPrefix('step.stripped.quotes') ? 'quotes' : 'all', rule };
   if (hasStepPrefix('step.alreadyEncrypted')) return { kind: 'encrypted-before', rule };

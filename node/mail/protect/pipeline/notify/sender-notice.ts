@@ -34,7 +34,7 @@ import { indexRecipientResults, type RecipientResult } from '../contracts/report
 import type { FactsResponse } from '../contracts/requests.ts';
 import type { MailboxAccess, PdfAccess, RewrittenMail } from '../contracts/rewritten-mail.ts';
 import { composeNotice } from './compose-notice.ts';
-import { listExplainedFindings, takeContentNoticeQuota } from './content-notice.ts';
+import { isDueToRepeatedSubject, listExplainedFindings, takeContentNoticeQuota } from './content-notice.ts';
 import { findExpiryProblem, isRecallable, offerRecall } from './offer-recall.ts';
 
 type MessageWithoutNotices = Omit<ProtectedMail, 'notices'>;
@@ -186,6 +186,7 @@ async function composeSenderNotice(
     customText: message.senderNotices?.[language].acknowledge,
     recall: offer?.facts,
     findings,
+    repeatsSubject: message.plans.some((plan) => isDueToRepeatedSubject(message.facts, plan)),
     notSignedAs: findUnsignedFrom(message),
     pausedUntilMs: access.pausedUntilMs,
     expiryProblem: webmailUrl === null ? undefined : findExpiryProblem(message),

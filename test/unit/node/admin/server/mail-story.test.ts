@@ -160,6 +160,12 @@ describe("the reason for a recipient's protection", () => {
     assert.equal(answer({ ...request, end: 'hold' }).kind, 'held');
   });
 
+  it('is not the rule if the gateway had to add the encryption', () => {
+    const added = { ...left('webmail'), reasonCodes: [reason('step.repeatsHiddenSubject')] };
+    assert.deepEqual(answer(added), { kind: 'mailbox', rule: '' });
+    assert.deepEqual(answer(left('webmail')), { kind: 'mailbox', rule: 'R' });
+  });
+
   it("is a rule that did not require it, a missing key, or the sender's own encryption", () => {
     assert.deepEqual(answer(left('clear')), { kind: 'not-asked', rule: 'R' });
     const reasons = [

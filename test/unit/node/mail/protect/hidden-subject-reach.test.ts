@@ -1,4 +1,4 @@
-/** Whose later messages a hidden subject applies to. */
+/** Whose later messages a hidden subject applies to, and what their senders are told. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { describeHiddenSubject } from '#node/mail/protect/pipeline/rewrite/hidden-subject.ts';
@@ -41,4 +41,20 @@ it('comes from the same message in each part of a split one, unless the subject 
   assert.equal(await originOf('eve@partner.example', SUBJECT), first);
   assert.notEqual(await originOf(BOB, `Re: ${SUBJECT}`), first);
   assert.notEqual(await originOf(BOB, SUBJECT, '<2@example.org>'), first);
+});
+
+it('is named as the cause in the bounce of a later message', async () => {
+  using pipeline = new CheckedPipeline();
+  const passes = [{ actions: [{ do: 'nothing' }] }];
+  const decided = await pipeline.decide({
+    to: ['eve@partner.example'],
+    passes,
+    facts: { repeatsHiddenSubject: true },
+  });
+  const { queued } = await pipeline.enqueue(await pipeline.protect(decided));
+  assert.deepEqual(
+    queued.map(({ to }) => to),
+    [[ALICE]],
+  );
+  assert.match(queued[0].text.replace(/\s+/g, ' '), /subject of an earlier confidential message/);
 });
