@@ -213,7 +213,7 @@ function requireUnreadable(source: FloorSource, context: PlanContext): Floor {
   ];
 }
 
-/** An archive's copy is the rule's affair: one besides the recipient's, or one for a recipient that the rule treats as an archive. */
+/** Excludes an archive's copy: one besides the recipient's, or one for a recipient that the rule treats as an archive. */
 function isForExternalRecipient(copy: Copy, delivery: Delivery, context: PlanContext): boolean {
   const isOwn = isSameAddress(copy.deliverTo, delivery.recipient);
   const isRedirected =

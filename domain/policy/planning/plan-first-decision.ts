@@ -50,7 +50,7 @@ export function keepFirstDecision(
   const isAcceptable = (plan: RecipientPlan): boolean =>
     !findShortfall(requirementsOf(floor, 'first-decision'), plan) &&
     !losesMessage(plan, firstDecision, firstRule) &&
-    // The sender may have been told that the message was sent, so the loss of a key is a matter for an operator.
+    // The sender may believe that the message was sent, so the loss of a key is a matter for an operator.
     (wasWaiting || !lacksKey(plan));
   if (isAcceptable(current)) return current;
   if (!firstRule || !(isDelivered(firstRule) || lacksKey(firstRule)) || !isAcceptable(firstRule))

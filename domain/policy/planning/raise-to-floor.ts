@@ -20,11 +20,9 @@ import { planStrictest, withSecureCommand } from './variants.ts';
 
 export function raiseToFloor(context: PlanContext, floor: Floor): RecipientPlan {
   const plan = withSubjectReplaced(keepButtonPromise(context, floor), floor);
+  const { conversationOverride: command = '' } = context.ruleSet.source;
   if (isHiddenSubjectOverridden(context, plan))
-    return withReasons(
-      plan,
-      reason('step.conversationOverridden', { command: context.ruleSet.source.conversationOverride ?? '' }),
-    );
+    return withReasons(plan, reason('step.conversationOverridden', { command }));
   if (!findShortfall(requirementsOf(floor, 'hidden-subject'), plan)) return plan;
   const addedEncryption = subjectHidingAction(context.ruleSet);
   return keepButtonPromise({ ...context, addedEncryption }, floor);
@@ -44,8 +42,8 @@ function keepButtonPromise(context: PlanContext, floor: Floor): RecipientPlan {
   const promise = requirementsOf(floor, 'button');
   if (promise.length === 0) return plan;
   // A copy for another organisation on this gateway never leaves it, but is still encrypted if the rules can do so.
-  const wish = requiredByButton({ ...context, recipient: { ...recipient, comesBack: false } });
-  if (!findShortfall(wish, plan))
+  const preferred = requiredByButton({ ...context, recipient: { ...recipient, comesBack: false } });
+  if (!findShortfall(preferred, plan))
     return mail.encryptionDemand?.isCommand ? withReasons(plan, reason('step.demand.button')) : plan;
   const secured = withSubjectHidden(
     planStrictest({ ...context, mail: withSecureCommand(mail) }),

@@ -1,9 +1,10 @@
-/** Addresses that a rule names besides the recipients: forwarding targets and alert recipients. Pure. */
+/** Addresses that a rule names besides the recipients: forwarding targets, alert recipients and the targets of diversions. Pure. */
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import type { MailFacts, RecipientFacts } from '../facts.ts';
 import { findCandidateRules, firstMatchDecides } from '../rules/candidate-rules.ts';
 import { type CompiledRuleSet, chooseRule } from '../rules/compile.ts';
-import { isEnabled } from '../rules/rule.ts';
+import { isEnabled, type Rule } from '../rules/rule.ts';
+import { deliversToRecipient } from '../rules/rule-actions.ts';
 import type { RuleSet } from '../rules/rule-set.ts';
 
 /** The distinct addresses in canonical form, as used for looking up facts and for sending. */
@@ -21,18 +22,26 @@ export function referencedAddresses(
   mail: MailFacts,
   recipient: RecipientFacts,
   overriddenRules: readonly string[],
-  actionNames: readonly ('forward' | 'alert')[] = ['forward', 'alert'],
+  kinds: readonly ('forward' | 'alert' | 'diversion')[] = ['forward', 'alert', 'diversion'],
 ): string[] {
   const rules = firstMatchDecides(ruleSet, mail, recipient, overriddenRules)
     ? [chooseRule(ruleSet, mail, recipient, overriddenRules)]
     : findCandidateRules(ruleSet, mail, recipient, overriddenRules).rules;
-  const actions = rules.flatMap((compiled) => compiled?.rule.passes.flatMap((pass) => pass.actions) ?? []);
-  return canonicalAddresses(
-    actions.flatMap((action) =>
-      (action.do === 'forward' || action.do === 'alert') && actionNames.includes(action.do) ? action.to : [],
-    ),
-  );
+  const applicable = rules.flatMap((compiled) => compiled?.rule ?? []);
+  const byActions = applicable
+    .flatMap(({ passes }) => passes.flatMap((pass) => pass.actions))
+    .flatMap((action) =>
+      (action.do === 'forward' || action.do === 'alert') && kinds.includes(action.do) ? action.to : [],
+    );
+  return canonicalAddresses([
+    ...byActions,
+    ...(kinds.includes('diversion') ? applicable.flatMap(listDiversions) : []),
+  ]);
 }
+
+/** The floor must know whether a copy that takes the recipient's place stays inside. */
+const listDiversions = (rule: Rule): string[] =>
+  deliversToRecipient(rule) ? [] : rule.passes.flatMap(({ deliverTo }) => deliverTo ?? []);
 
 /** The distinct addresses to which a rule set sends copies, forwarded messages or alerts, as written there. */
 export function copyRecipients(ruleSet: RuleSet): string[] {

@@ -70,6 +70,21 @@ it('replaces a repeated subject that the sender has left outside their own encry
   assert.ok(!queued[0].text.includes(SUBJECT));
 });
 
+it('lets a rule divert a portal reply unencrypted only to an address of the organisation', async () => {
+  async function causes(deliverTo: string) {
+    using pipeline = new CheckedPipeline();
+    const passes = [{ deliverTo, actions: [{ do: 'nothing' }] }];
+    const decided = await pipeline.decide({
+      to: [BOB],
+      passes,
+      facts: { conversation: 'portal', author: null },
+    });
+    return (await pipeline.protect(decided)).quarantined.map(({ reason }) => reason);
+  }
+  assert.deepEqual(await causes('review@example.org'), []);
+  assert.deepEqual(await causes('review@vault.example'), ['below-floor-conversation']);
+});
+
 describe('an encrypted copy', () => {
   const scenarios = {
     'S/MIME': encryptWith('smime'),
