@@ -261,6 +261,7 @@ describe('an email whose rule is no longer known', () => {
   it('is signed only if every rule for its method signs', () => {
     assert.deepEqual(findNoticeSigning(ruleSet([sign, webmail], []), 'webmail'), {
       method: 'openpgp',
+      onlyIfTrusted: undefined,
       signAs: 'domain',
     });
     assert.equal(findNoticeSigning(ruleSet([sign, webmail], [webmail]), 'webmail'), undefined);
