@@ -37,6 +37,7 @@ export interface Phrase {
   readonly text: string;
   /** Long enough that unrelated messages are unlikely to contain it. */
   readonly isDistinctive: boolean;
+  readonly isSingleWord: boolean;
 }
 
 /** The phrases by which a later subject is known to contain this one. */
@@ -62,7 +63,7 @@ function toPhrases(text: string): Phrase[] {
   const isLong = isDistinctive(letters.length, words.length);
   const phrases = [letters.slice(0, PHRASE_LETTERS_MAX)];
   if (letters.length > TRUNCATED_LETTERS_MIN) phrases.push(toTruncated(letters));
-  return phrases.map((phrase) => ({ text: phrase, isDistinctive: isLong }));
+  return phrases.map((phrase) => ({ text: phrase, isDistinctive: isLong, isSingleWord: words.length === 1 }));
 }
 
 export const isDistinctive = (letters: number, words: number): boolean =>

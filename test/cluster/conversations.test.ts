@@ -183,7 +183,7 @@ it('keeps subjects hidden after their gateway has been removed, and after a rest
     rules: [{ name: 'Hide', when, passes: [{ actions: [encrypt] }] }, ...template.rules],
   });
   await pair.synchronise();
-  const subjects = ['Jane Wombat HIV clinic', 'Biopsy'];
+  const subjects = ['Jane Wombat HIV clinic', 'Biopsy result'];
   for (const subject of subjects) await pair.send(second, [PATIENT], { subject: `[secure] ${subject}` });
   await pair.eventually(() => pair.mails(PATIENT).length === subjects.length, 'not sent');
 

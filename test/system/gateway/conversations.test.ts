@@ -230,21 +230,21 @@ it('bounds a short hidden subject, and does not spread it through its matches', 
     await submit(stage.gateway.insidePort, { from: 'bob@example.org', to: [to], mail });
     return !(await stage.carrierFor(to, id)).text.includes(SECRET);
   };
-  await send([], { subject: 'Quokka', body: HEALTH_DATA });
+  await send([], { subject: 'The Quokka', body: HEALTH_DATA });
   const later = 'Greetings from the Quokka sanctuary';
   await assertHidden(later, 'friend@client.example');
-  assert.ok(await isEncryptedForBob('Quokka', PATIENT));
-  for (const subject of ['Quokka', later, `Re: ${later}`])
+  assert.ok(await isEncryptedForBob('The Quokka', PATIENT));
+  for (const subject of ['The Quokka', later, `Re: ${later}`])
     assert.equal(await isEncryptedForBob(subject, 'friend@client.example'), false, subject);
 });
 
 it('keeps subjects hidden after their recipient has been erased', async () => {
   const address = 'erased@client.example';
-  for (const subject of ['Mia Numbat heart surgery', 'Numbat'])
+  for (const subject of ['Mia Numbat heart surgery', 'Mrs Numbat'])
     await send([], { subject, body: HEALTH_DATA, to: address });
   await stage.gateway.admin.mutate('erasure.erase', { address, confirm: address, reason: 'test' });
   await assertHidden('About Mia Numbat heart surgery', 'lab@client.example');
-  await assertHidden('About Numbat', 'lab@client.example');
+  await assertHidden('About Mrs Numbat', 'lab@client.example');
 });
 
 it("removes a webmail message with a hidden subject by Outlook's recall", async (t) => {

@@ -41,15 +41,24 @@ export async function recordHiddenSubject(store: Store, hidden: HiddenSubject, n
   const { organisation, subject, reach, sender, recipients } = hidden;
   const general: string[] = [];
   const limited: string[] = [];
-  for (const { text, isDistinctive } of listPhrases(subject))
-    (isDistinctive && reach !== 'recipients' ? general : limited).push(phraseKey(organisation, text));
+  const scoped: string[] = [];
+  const recipientScopes = recipients.map((address) => toScope('to', address, nowMs));
+  for (const { text, isDistinctive, isSingleWord } of listPhrases(subject)) {
+    const key = phraseKey(organisation, text);
+    if (isDistinctive && reach !== 'recipients') {
+      general.push(key);
+      continue;
+    }
+    limited.push(key);
+    const scopes = new Set(recipientScopes);
+    // A sender uses a word such as "Update" in too many unrelated subjects.
+    if (reach === 'everyone' && sender !== null && !isSingleWord) scopes.add(toScope('from', sender, nowMs));
+    for (const scope of scopes) scoped.push(`${scope} ${key}`);
+  }
   if (reach === 'method') {
     if (general.length > 0) await addInOrder(store, hidden, [[general, CONVERSATION_MARK.encrypted]]);
     return;
   }
-  const scopes = new Set(recipients.map((address) => toScope('to', address, nowMs)));
-  if (reach === 'everyone' && sender !== null) scopes.add(toScope('from', sender, nowMs));
-  const scoped = limited.flatMap((key) => [...scopes].map((scope) => `${scope} ${key}`));
   await Promise.all([
     addInOrder(store, hidden, [
       [general, HIDDEN],

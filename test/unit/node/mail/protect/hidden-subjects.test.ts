@@ -155,6 +155,8 @@ it('limits a short subject to its sender for a week or two, and to its recipient
   for (const subject of ['Hello', 'Your appointment', 'Read: Hello'])
     assert.deepEqual(await lookUp(subject), {});
   assert.equal(await repeats('Othello', { from: ANN, to: GP }), false);
+  assert.equal(await repeats('Hello', { from: ANN }), false, 'a single word counts only for its recipient');
+  assert.ok(await repeats('Read: Hello', { to: GP }));
   for (const [days, bySender, byRecipient] of [
     [7, true, true],
     [14, false, true],
@@ -163,7 +165,7 @@ it('limits a short subject to its sender for a week or two, and to its recipient
   ] as const) {
     clock.nowMs = startMs + days * DAY_MS;
     await store.prune(clock.nowMs);
-    assert.equal(await repeats('Read: Hello', { from: ANN }), bySender, `sender, ${days} days`);
+    assert.equal(await repeats('Read: Your appointment', { from: ANN }), bySender, `sender, ${days} days`);
     assert.equal(await repeats('On your appointment', { to: GP }), byRecipient, `recipient, ${days} days`);
   }
   assert.equal(readdirSync(folder).length, 2);
