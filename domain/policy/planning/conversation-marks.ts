@@ -1,8 +1,10 @@
 /** Why a conversation is protected, and which messages start one (docs/development/adr/0036-protected-conversations.md). Pure. */
 
+import { SECURE } from '../commands/subject-commands.ts';
 import type { MailFacts, RecipientFacts } from '../facts.ts';
 import type { CompiledRuleSet } from '../rules/compile.ts';
 import type { RecipientPlan } from './plan.ts';
+import { isEncrypted } from './protection-order.ts';
 
 /** These bits are stored. A conversation only ever gains marks. */
 export const CONVERSATION_MARK = {
@@ -40,8 +42,10 @@ export function isConfidential(
   recipient: RecipientFacts,
   plan: RecipientPlan,
 ): boolean {
-  const isEncrypted = plan.copies.some(({ protection }) => protection.encrypt !== null);
-  if (!isEncrypted && plan.end.kind === 'delivered') return false;
+  const hasEncryptedCopy = plan.copies.some(({ protection }) => isEncrypted(protection));
+  if (!hasEncryptedCopy && plan.end.kind === 'delivered') return false;
+  // A rule set that encrypts everything needs no rule for the keyword, but its successor may be less strict.
+  if (hasEncryptedCopy && mail.commands.has(SECURE)) return true;
   return rules.some(({ rule, matches, isConfidential: test }) => {
     if (!test) return false;
     // A rule applies without matching if content cannot be inspected (plan-uncertain.ts).
