@@ -170,6 +170,13 @@ it('starts a conversation with a keyword, even if another rule applies, but not 
   assert.deepEqual([starts(mail), starts({ ...mail, commands: new Set(['secure']) })], [false, true]);
 });
 
+it('starts a conversation with {secure} under rules that encrypt everything', () => {
+  const ruleSet = ruleSetTemplate('everything-or-pdf');
+  const starts = (facts: MailFacts): boolean =>
+    isConfidential(compileRuleSet(ruleSet), facts, patient, plan(ruleSet, 0, facts));
+  assert.deepEqual([starts(mail), starts({ ...mail, commands: new Set(['secure']) })], [false, true]);
+});
+
 it('offers the rule where it is needed, with the methods of the rule for {secure}', () => {
   const old = parse([rule('secure', { command: 'secure' }, encrypt('webmail')), RELAY]);
   const added = withConversationRule(old)!;
