@@ -327,6 +327,12 @@ it('no protected text leaves readable, and every PDF opens with a password that 
     opened.size > 0 && sent.some(({ protectedFor }) => protectedFor.length > 0),
     'nothing was protected',
   );
+  // Some seeds protect every message, so one more shows that a readable one would be noticed.
+  rules = 'none';
+  await pair.publish(ruleSets[rules]!);
+  await pair.synchronise();
+  await send([`control@${OUTSIDE}`], 'Lunch');
+  await STEPS.deliver();
   const texts = pair.mails(OUTSIDE).map(readableText);
   assert.ok(
     sent.some(({ secret }) => texts.some((text) => text.includes(secret))),
