@@ -20,6 +20,7 @@ const parseForms = (text: string): ReadonlySet<string> => new Set(text.trim().sp
  * [2]: the events added in release 0.2.0.
  * [3]: the events added in release 0.3.0.
  * [4]: the events added in release 1.0.0.
+ * [5]: the events added in release 1.1.0.
  */
 const FORMATS: readonly ReadonlySet<string>[] = [
   parseForms(
@@ -121,6 +122,7 @@ const FORMATS: readonly ReadonlySet<string>[] = [
       'DivergenceMerged DivergenceDismissed KeyRecovered WebmailAccountRecovered ' +
       'RuleBookDraftSaved:8 RuleBookPublished:8 FirstRunAnswered:2 SharedSettingsChanged:2 ',
   ),
+  parseForms('KeyGenerated:4 KeyMovedToHsm:2 KeyResidenceChosen:3 '),
 ];
 
 /** The newest format. This version reads it and all earlier ones. */

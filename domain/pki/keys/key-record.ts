@@ -38,6 +38,8 @@ export interface KeyDetails {
   readonly resident?: HsmKeyUris;
   /** A gateway has a URI for such a key only if its token has all the parts. */
   readonly hsmParts?: HsmParts;
+  /** A token that has this key can wrap it for the tokens that its security officer trusts. */
+  readonly wrappable?: true;
   /** The data key of `secret` has been deleted, so the key exists only in HSMs and in older backups. */
   readonly secretErased?: true;
   /** The key was imported, and has since been renewed in an HSM. */
@@ -58,11 +60,17 @@ export const isImported = ({ secret, imported }: KeyDetails): boolean =>
 export const hasSealedCopy = ({ secret, secretErased }: KeyDetails): boolean =>
   secret !== undefined && !secretErased;
 
+/** Where a software key was imported. */
+export interface MovedKey extends Pick<KeyDetails, 'hsmParts' | 'wrappable'> {
+  readonly gateway: string;
+  readonly uri: string;
+}
+
 export type KeyCommand = Timed<
   | ({ type: 'RecordGeneratedKey' } & KeyDetails)
   | ({ type: 'RecordImportedKey'; origin: KeyImportOrigin } & KeyDetails)
   /** The key has been copied into this gateway's token and works there. */
-  | { type: 'MoveKeyToHsm'; gateway: string; uri: string; hsmParts?: HsmParts }
+  | ({ type: 'MoveKeyToHsm' } & MovedKey)
   | { type: 'RecordSecretErasure' }
   /** A gateway can reach the HSM key at this URI. */
   | { type: 'AddKeyHandle'; gateway: string; uri: string }
@@ -87,7 +95,7 @@ export type KeyEvent = Timed<
   | ({ type: 'KeyImported'; origin: KeyImportOrigin } & KeyDetails)
   /** OpenPGP: the same key after it was extended, certified or revoked. */
   | { type: 'KeyUpdated'; publicKey: Base64Url }
-  | { type: 'KeyMovedToHsm'; gateway: string; uri: string; hsmParts?: HsmParts }
+  | ({ type: 'KeyMovedToHsm' } & MovedKey)
   | { type: 'KeySecretErased' }
   | { type: 'KeyHandleAdded'; gateway: string; uri: string }
   | { type: 'KeyHandleWithdrawn'; gateway: string }
@@ -115,8 +123,8 @@ export const hasSuccessor = ({ status, facts }: Exclude<KeyRecord, { status: 'ab
 export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefusal> = {
   initialState: { status: 'absent' },
   schemas: {
-    KeyGenerated: 3,
-    KeyMovedToHsm: 1,
+    KeyGenerated: 4,
+    KeyMovedToHsm: 2,
     KeySecretErased: 1,
     KeyHandleAdded: 1,
     KeyHandleWithdrawn: 1,
@@ -128,7 +136,9 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
     KeyRevoked: 1,
   },
   minSchemaVersion: (event) => {
+    if (event.type === 'KeyMovedToHsm') return event.wrappable ? 2 : 1;
     if (event.type !== 'KeyGenerated' || !event.resident) return 1;
+    if (event.wrappable) return 4;
     return event.hsmParts ? 3 : 2;
   },
 
@@ -150,9 +160,9 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
     const { at } = command;
     switch (command.type) {
       case 'MoveKeyToHsm': {
-        const { gateway, uri, hsmParts } = command;
+        const { gateway, uri } = command;
         if (key.facts.resident) return accept();
-        return accept({ type: 'KeyMovedToHsm', gateway, uri, ...(hsmParts && { hsmParts }), at });
+        return accept({ type: 'KeyMovedToHsm', gateway, uri, ...pickHsmDetails(command), at });
       }
       case 'RecordSecretErasure':
         return hasSealedCopy(key.facts) ? accept({ type: 'KeySecretErased', at }) : accept();
@@ -192,11 +202,8 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
     if (key.status === 'absent') return key;
     switch (event.type) {
       case 'KeyMovedToHsm': {
-        const { gateway, uri, hsmParts } = event;
-        return {
-          ...key,
-          facts: { ...key.facts, resident: { [gateway]: uri }, ...(hsmParts && { hsmParts }) },
-        };
+        const resident = { [event.gateway]: event.uri };
+        return { ...key, facts: { ...key.facts, resident, ...pickHsmDetails(event) } };
       }
       case 'KeySecretErased':
         return { ...key, facts: { ...key.facts, secretErased: true } };
@@ -223,8 +230,7 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
 };
 
 function pickKeyDetails(source: KeyDetails): KeyDetails {
-  const { keyId, technology, usage, owner, publicKey, fingerprint, secret, resident, hsmParts, imported } =
-    source;
+  const { keyId, technology, usage, owner, publicKey, fingerprint, secret, resident, imported } = source;
   return {
     keyId,
     technology,
@@ -234,7 +240,14 @@ function pickKeyDetails(source: KeyDetails): KeyDetails {
     ...(fingerprint !== undefined && { fingerprint }),
     ...(secret !== undefined && { secret }),
     ...(resident !== undefined && { resident }),
-    ...(hsmParts !== undefined && { hsmParts }),
+    ...pickHsmDetails(source),
     ...(imported !== undefined && { imported }),
   };
 }
+
+type HsmDetails = Pick<KeyDetails, 'hsmParts' | 'wrappable'>;
+
+const pickHsmDetails = ({ hsmParts, wrappable }: HsmDetails): HsmDetails => ({
+  ...(hsmParts && { hsmParts }),
+  ...(wrappable && { wrappable }),
+});

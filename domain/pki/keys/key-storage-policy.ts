@@ -22,6 +22,8 @@ export interface KeyStoragePolicy {
   readonly dkim: boolean;
   /** If set, OpenPGP keys are generated in the HSM, with this algorithm. The other fields do not apply to them. */
   readonly openpgp?: HsmOpenPgpAlgorithm;
+  /** Keys that are generated in a token, or moved there, are copied to the other gateways' tokens if those are trusted. */
+  readonly replicate?: true;
 }
 
 const keyStorageSchema: z.ZodType<KeyStoragePolicy> = z.object({
@@ -30,6 +32,7 @@ const keyStorageSchema: z.ZodType<KeyStoragePolicy> = z.object({
   decryption: z.boolean(),
   dkim: z.boolean(),
   openpgp: z.enum(HSM_OPENPGP_ALGORITHMS).exactOptional(),
+  replicate: z.literal(true).exactOptional(),
 });
 
 export const keyStorageSetting = defineSetting({
@@ -39,7 +42,13 @@ export const keyStorageSetting = defineSetting({
   field: null,
   schema: keyStorageSchema,
   initial: { authorities: false, signing: false, decryption: false, dkim: false },
-  versions: { newest: 2, minVersionFor: ({ openpgp }) => (openpgp ? 2 : 1) },
+  versions: {
+    newest: 3,
+    minVersionFor({ openpgp, replicate }) {
+      if (replicate) return 3;
+      return openpgp ? 2 : 1;
+    },
+  },
   admin: { audit: 'row' },
 });
 

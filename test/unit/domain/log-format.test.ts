@@ -19,7 +19,7 @@ describe('the log formats', () => {
   it('never change once events were written under them', () => {
     assert.equal(findLogFormat({ kind: 'MailDomainAdded', schema: 1 }), 1);
     assert.equal(findLogFormat({ kind: 'PdfPolicySet', schema: 1 }), 2);
-    assert.equal(LOG_FORMAT, 5);
+    assert.equal(LOG_FORMAT, 6);
     assert.equal(findLogFormat({ kind: 'RuleBookPublished', schema: 3 }), 3);
     assert.equal(findLogFormat({ kind: 'MailDomainAdded', schema: 99 }), null);
   });

@@ -5,11 +5,6 @@
 
 import { createPublicKey } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import {
-  HSM_KEY_KINDS,
-  HSM_OPENPGP_ALGORITHMS,
-  type KeyStoragePolicy,
-} from '#domain/pki/keys/key-storage-policy.ts';
 import { CommandFailed, nullIfFailed } from '#node/admin/client/admin-client.ts';
 import { AddonError, buildAddon, ensureAddon } from '#node/pki/hsm/addon.ts';
 import { createHsmConsoleClient } from '#node/pki/hsm/client.ts';
@@ -29,18 +24,18 @@ import {
   type CommandContext,
   type Commands,
   command,
-  option,
-  reason,
   UsageError,
   variadicArg,
 } from '../core/command.ts';
 import { failOn } from '../core/errors.ts';
 import { assertRootOwnedProgram } from '../core/guard-root.ts';
-import { flatten, indent, type Lines, plural, table } from '../core/output.ts';
+import { flatten, indent, type Lines, table } from '../core/output.ts';
 import { promptSecret } from '../core/prompt.ts';
-import { list, oneOf, out } from '../core/values.ts';
+import { out } from '../core/values.ts';
 import { eraseCopiesCommand, importCommand } from './hsm-import.ts';
-import { fetchHsmKeys, fetchMasterKey, moveMasterKeyCommand } from './master-key.ts';
+import { findKeysCommand, keysCommand } from './hsm-keys.ts';
+import { newKeysCommand } from './hsm-new-keys.ts';
+import { fetchMasterKey, moveMasterKeyCommand } from './master-key.ts';
 
 type HsmSettings = NonNullable<Settings['hsm']>;
 
@@ -182,98 +177,10 @@ export const commands: Commands = {
   'hsm import': importCommand,
   'hsm erase-copies': eraseCopiesCommand,
 
-  'hsm keys': command({
-    summary: 'List the private keys stored in HSMs, and the gateways that can use them',
-    supportsAt: true,
-    async run({ api, print }) {
-      const result = await fetchHsmKeys(api);
-      const { residence: keyKinds, keys, use } = result;
-      print(
-        result,
-        formatKeyKinds(keyKinds),
-        keys.length > 0 &&
-          table(keys, {
-            key: (k) => k.keyId,
-            owner: (k) => k.owner,
-            usage: (k) => (k.technology === 'openpgp' ? `${k.usage} (OpenPGP)` : k.usage),
-            state: (k) => k.status,
-            gateways: (k) => k.gateways.join(', ') || '! none',
-            'sealed copy': (k) => (k.sealedCopy ? 'yes' : 'no'),
-          }),
-        // `asked` counts the operations that other gateways requested.
-        use?.asked.map(
-          ({ gateway, operations, failed }) =>
-            `${gateway} has requested ${operations} operations from this gateway, ${failed} failed`,
-        ),
-      );
-    },
-  }),
-
-  'hsm find-keys': command({
-    summary: "Search this gateway's token for the keys of other gateways",
-    async run({ api, print }) {
-      const result = await api.residentKeys.find.mutate();
-      const { added, lacking: missingCount, withdrawn } = result;
-      print(
-        result,
-        `this gateway can use ${plural(added, 'more key')}`,
-        missingCount > 0 && `its token lacks ${plural(missingCount, 'key')} of other gateways`,
-        withdrawn > 0 &&
-          `!  its token no longer has ${plural(withdrawn, 'key')} that it had: sealgate hsm keys`,
-      );
-    },
-  }),
-
-  'hsm new-keys': command({
-    summary: 'Choose which new private keys are generated in the HSM',
-    details: `The kinds are ${HSM_KEY_KINDS.join(', ')}. Other keys are stored encrypted in the event log.`,
-    args: { kinds: arg(list('KIND', /[\s,]+/)) },
-    options: {
-      openpgpAlgorithm: option(
-        oneOf(HSM_OPENPGP_ALGORITHMS),
-        'Algorithm of OpenPGP keys (default: unchanged, or rsa3072)',
-      ),
-      reason,
-    },
-    async run({ api, print }, { kinds, openpgpAlgorithm, reason }) {
-      const unknownKind = kinds.find(
-        (name) => name !== 'none' && !HSM_KEY_KINDS.some((kind) => kind === name),
-      );
-      if (kinds.length === 0 || unknownKind || (kinds.length > 1 && kinds.includes('none')))
-        throw new UsageError(
-          `${unknownKind ? `${unknownKind}: ` : ''}name one or more of ${HSM_KEY_KINDS.join(', ')}, or none alone`,
-        );
-      const hasKind = (kind: (typeof HSM_KEY_KINDS)[number]): boolean => kinds.includes(kind);
-      if (openpgpAlgorithm && !hasKind('openpgp'))
-        throw new UsageError('--openpgp-algorithm needs the kind openpgp');
-      const openpgp = hasKind('openpgp')
-        ? (openpgpAlgorithm ?? (await fetchHsmKeys(api)).residence.openpgp ?? 'rsa3072')
-        : null;
-      const choice = {
-        authorities: hasKind('authorities'),
-        signing: hasKind('signing'),
-        decryption: hasKind('decryption'),
-        dkim: hasKind('dkim'),
-        ...(openpgp && { openpgp }),
-      };
-      await api.residentKeys.choose.mutate({ ...choice, openpgp, reason });
-      print(
-        choice,
-        formatKeyKinds(choice),
-        'Existing keys stay where they are. To move them: sealgate hsm import',
-        (choice.decryption || openpgp !== null) &&
-          'If the token is lost, mail encrypted to its keys can no longer be read: use a second token.',
-      );
-    },
-  }),
+  'hsm keys': keysCommand,
+  'hsm find-keys': findKeysCommand,
+  'hsm new-keys': newKeysCommand,
 };
-
-function formatKeyKinds(choice: KeyStoragePolicy): string {
-  const kinds = HSM_KEY_KINDS.filter((kind) => choice[kind]).map((kind) =>
-    kind === 'openpgp' ? `${kind} (${choice.openpgp})` : kind,
-  );
-  return `new keys generated in the HSM: ${kinds.join(', ') || 'none'}`;
-}
 
 function getHsmSettings({ hsm }: Settings): HsmSettings {
   if (!hsm) throw new CommandFailed('there is no `hsm` in sealgate.yaml: see docs/guides/hsm.md');

@@ -10,6 +10,7 @@ const storagePolicySchema = z.strictObject({
   decryption: z.boolean(),
   dkim: z.boolean(),
   openpgp: z.enum(HSM_OPENPGP_ALGORITHMS).nullable().optional(),
+  replicate: z.boolean().optional(),
   reason,
 });
 

@@ -1,7 +1,7 @@
 /** A token cannot be chosen for keys that it could not use. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { describeMissingCapability } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
+import { describeMissingCapability } from '#node/admin/features/pki/hsm-keys/storage-choice.ts';
 
 const lacks = [{ use: 'rsa-decrypt', mechanism: 'CKM_RSA_X_509 (decrypt)' }] as const;
 const all = { authorities: true, signing: true, decryption: true, dkim: true };
