@@ -88,6 +88,7 @@ export async function importFromQuorum(ports: ImportPorts, quorum: KeyValueQuoru
     store: local.levelStore,
     local: new VaultSpace(local.levelStore),
     timeoutMs: timing.txnTimeoutMs,
+    catchUp: () => replica.catchUp(),
   });
   try {
     await replica.start();

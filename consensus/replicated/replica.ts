@@ -52,6 +52,8 @@ export class Replica {
   readonly tail: QuorumTail;
   readonly tamperMonitor: TamperMonitor;
   readonly #sequencer: ReplicatedSequencer;
+  readonly #store: ReplicaStore;
+  readonly #applier: Applier;
 
   constructor(options: ReplicaOptions) {
     const { quorum, store, clock, timing, signer, random } = options;
@@ -68,6 +70,8 @@ export class Replica {
     const verify = (event: StoredEvent): boolean | Promise<boolean> =>
       this.#sequencer.isOwn(event) || options.verify(event);
     const shared = { ...options, view, events, applier, tamperMonitor };
+    this.#store = store;
+    this.#applier = applier;
     this.view = view;
     this.tamperMonitor = tamperMonitor;
     this.tail = new QuorumTail({ ...shared, verify, pollMs: timing.pollMs });
@@ -91,6 +95,17 @@ export class Replica {
     if (!view.head || view.problem !== '') throw new LogError('no-quorum', view.problem);
     const { position, hash, generation } = view.head;
     return { position, hash, generation };
+  }
+
+  /** Stores the events that the quorum has now, and passes them to `onStored`. False if that is not possible yet. */
+  async catchUp(): Promise<boolean> {
+    await this.view.refresh();
+    const { head, problem } = this.view;
+    if (!head || problem !== '') return false;
+    await this.tail.advance();
+    const isReached = this.#store.head.position >= head.position;
+    await this.#applier.idle();
+    return isReached;
   }
 
   /** Why appends are blocked, ignoring problems of the store itself; empty if they are not. */

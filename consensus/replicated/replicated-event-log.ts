@@ -109,7 +109,8 @@ export class ReplicatedEventLog extends LevelLog {
     const head = (): Head => this.localHead();
     const { node } = signer;
     this.#acks = new AckWriter({ quorum, node, clock, head, intervalMs: timing.ackMs, timeoutMs });
-    const vault = { quorum, clusterId, signer, keys, timeoutMs, local: new VaultSpace(store) };
+    const catchUp = (): Promise<boolean> => this.#replica.catchUp();
+    const vault = { quorum, clusterId, signer, keys, timeoutMs, catchUp, local: new VaultSpace(store) };
     this.vault = new ReplicatedVault(vault);
     this.#mirror = new VaultMirror({ ...vault, store, clock });
     this.#standbyGate = waitForStandby

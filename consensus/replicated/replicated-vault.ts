@@ -28,6 +28,11 @@ export interface VaultPorts extends VaultContext {
   readonly quorum: KeyValueQuorum;
   readonly local: VaultStore;
   readonly timeoutMs: number;
+  /**
+   * Brings the key ring up to the quorum's head; false if that is not possible yet. Until then, an unknown signature
+   * may be that of a gateway whose admission has not arrived here.
+   */
+  readonly catchUp: () => Promise<boolean>;
 }
 
 export class ReplicatedVault implements VaultStore {
@@ -142,7 +147,10 @@ export class ReplicatedVault implements VaultStore {
 
   async #find(name: string): Promise<KeyValue | null> {
     const { values } = await this.#ports.quorum.range({ key: entryKey(name) }, this.#ports);
-    return values[0] ?? null;
+    const [entry] = values;
+    if (entry && !this.#decodeValue(entry) && !(await this.#ports.catchUp()))
+      throw new QuorumError('unavailable', 'an entry cannot be verified until this gateway has caught up');
+    return entry ?? null;
   }
 
   /** A value not signed by a gateway of this cluster is treated as absent. */

@@ -4,7 +4,8 @@
  * events, its entries can be erased.
  *
  * A local entry is erased only if a signed erasure names it. An entry that is merely missing from the quorum is
- * restored there.
+ * restored there. An unknown signature counts as tampering only once the local log has caught up, because the log
+ * determines who may sign.
  */
 
 import { Lock } from '#domain/kernel/lock.ts';
@@ -30,6 +31,7 @@ const COMPARE_INTERVAL_MS = 60 * 60 * 1000; // A change that the watch missed is
 const RETRY_MS = 2000;
 const PAGE_KEYS = 500; // A wrapped key is a few hundred bytes.
 const RANGE = { key: VAULT, end: prefixEnd(VAULT) };
+const TAMPER_WARNING = 'an entry of the vault in the quorum is not signed by a gateway of this cluster';
 
 export interface MirrorPorts extends VaultPorts {
   readonly store: LevelStore;
@@ -45,12 +47,14 @@ export class VaultMirror {
   #tamperWarning = '';
   /** Checksums from newly received erasures whose entries have not been searched for yet. */
   readonly #erased = new Set<string>();
+  /** By key: entries that were skipped because the key ring did not confirm their signature. */
+  readonly #unverified = new Map<string, KeyValue>();
 
   constructor(ports: MirrorPorts) {
     this.#ports = ports;
   }
 
-  /** Describes tampering with the vault in the quorum; empty if none was seen. */
+  /** Describes tampering with the vault in the quorum. It persists until the process ends, and is empty if none was seen. */
   get tamperWarning(): string {
     return this.#tamperWarning;
   }
@@ -75,6 +79,7 @@ export class VaultMirror {
       const { revision } = await this.#ports.quorum.range({ key: VAULT }, this.#ports);
       if (!this.#watch && !this.#closed) this.#follow(revision + 1n);
       await this.#compare();
+      if (this.#unverified.size > 0) nextMs = RETRY_MS;
     } catch (error) {
       if (!(error instanceof QuorumError) && !(error instanceof LogError)) throw error;
       nextMs = RETRY_MS;
@@ -110,7 +115,9 @@ export class VaultMirror {
       for (const { type, value } of changes.filter(isErasure))
         if (type === 'put') await this.#applyEntry(value);
       for (const { value } of changes.filter((change) => !isErasure(change))) await this.#syncKey(value.key);
+      await this.#recheckUnverified();
       await this.#eraseRemaining();
+      if (this.#unverified.size > 0 && !this.#closed) this.#schedule(RETRY_MS);
     } catch (error) {
       if (!(error instanceof QuorumError) && !(error instanceof LogError)) throw error;
       if (!this.#closed) this.#schedule(RETRY_MS);
@@ -140,6 +147,7 @@ export class VaultMirror {
       more = page.more && page.values.length > 0;
       next = `${page.values.at(-1)?.key ?? next}\0`;
     }
+    await this.#recheckUnverified();
     const missing = await this.#localNames((name) => !seen.has(quorumKey(name)));
     for (const name of missing) await this.#syncKey(quorumKey(name));
     await this.#eraseRemaining();
@@ -152,7 +160,7 @@ export class VaultMirror {
     if (name === null) return;
     const value = decodeSignedEntry(entry.key, entry.value, this.#ports);
     if (!value) {
-      this.#tamperWarning = `an entry of the vault in the quorum is not signed by a gateway of this cluster`;
+      this.#unverified.set(entry.key, entry);
       return;
     }
     const localValue = await local.get(name);
@@ -165,6 +173,16 @@ export class VaultMirror {
     else if (!localValue || Buffer.compare(localValue, value) !== 0) {
       await local.put(name, value);
       if (localValue) this.#erased.delete(entryChecksum(name, localValue));
+    }
+  }
+
+  /** Applies or reports each skipped entry. While the local log is behind, they are left for the next call. */
+  async #recheckUnverified(): Promise<void> {
+    if (this.#unverified.size === 0 || !(await this.#ports.catchUp())) return;
+    for (const { key, value } of [...this.#unverified.values()]) {
+      this.#unverified.delete(key);
+      if (decodeSignedEntry(key, value, this.#ports)) await this.#syncKey(key);
+      else this.#tamperWarning = TAMPER_WARNING;
     }
   }
 

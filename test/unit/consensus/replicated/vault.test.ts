@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
+import { encodeRecord } from '#consensus/event-codec.ts';
 import type { VaultStore } from '#consensus/local-log.ts';
 import { initialiseLog } from '#consensus/replicated/initialise-log.ts';
 import { ReplicatedVault } from '#consensus/replicated/replicated-vault.ts';
@@ -13,7 +14,7 @@ import {
   ScratchCluster,
   type ScratchGateway,
 } from '#test/support/consensus/replicated/scratch-cluster.ts';
-import { CLUSTER } from '#test/support/consensus/scratch-log.ts';
+import { CLUSTER, draft } from '#test/support/consensus/scratch-log.ts';
 import { Chance } from '#test/support/consensus/simulation/sim-clock.ts';
 
 const SECRET = Buffer.from('wrapped data key, 0123456789abcdef');
@@ -162,6 +163,78 @@ describe('the vault of a cluster', () => {
     assert.equal(await has(second, 'data-key/b'), null);
   });
 
+  describe('on a gateway that joins a later generation and has to wait for its peers', () => {
+    const hasEntry = (quorum: FakeQuorum, name: string): boolean =>
+      quorum.store.range({ key: `vault/v/${name}` }).values.length === 1;
+
+    /** Like a real one, its key ring knows only the founder until the log has arrived. */
+    async function joinBehind(beforeJoin?: (quorum: FakeQuorum) => Promise<unknown>) {
+      await first.log.append([draft('admission')], { expect: 'any' });
+      await second.log.vault.put('data-key/a', SECRET);
+      await eventually('the survivor has the log', () => second.log.status().localHead === 1n);
+      const quorum = new FakeQuorum();
+      const head = await second.log.head('local');
+      await initialiseLog(quorum.client(), { clusterId: CLUSTER, generation: 2 }, head);
+      await cluster.reopen(second, { quorum: quorum.client() });
+      assert.ok(hasEntry(quorum, 'data-key/a'));
+      await beforeJoin?.(quorum);
+      let arePeersReachable = false;
+      let hasAdmission = false;
+      let hasMetSurvivor = false;
+      const late = await cluster.join({
+        quorum: quorum.client(),
+        onStored: () => {
+          hasAdmission = true;
+        },
+        keys: (node) => {
+          hasMetSurvivor ||= node === second.signer.node;
+          return hasAdmission || node === first.signer.node ? cluster.keys(node) : null;
+        },
+        peers: {
+          async *segments(from) {
+            if (!arePeersReachable) throw new Error('unreachable');
+            for await (const event of second.log.read(from)) yield encodeRecord(event);
+          },
+        },
+      });
+      await eventually('it has read the entry', () => hasMetSurvivor);
+      const connectPeers = (): void => {
+        arePeersReachable = true;
+      };
+      return { late, connectPeers };
+    }
+
+    it('reports no tampering, and applies the entries once it knows their signer', async () => {
+      const { late, connectPeers } = await joinBehind();
+      assert.equal(late.log.status().notice, '');
+      connectPeers();
+      await eventually(
+        'it has the entry',
+        async () => (await late.log.vault.names('data-key/')).length === 1,
+      );
+      assert.equal(late.log.status().notice, '');
+    });
+
+    it('neither overwrites an entry that it cannot verify yet nor reports it as absent', async () => {
+      const { late, connectPeers } = await joinBehind();
+      const create = () => late.log.vault.put('data-key/a', Buffer.from('other'), { onlyIfAbsent: true });
+      await assert.rejects(late.log.vault.get('data-key/a'), { code: 'no-quorum' });
+      await assert.rejects(create(), { code: 'no-quorum' });
+      connectPeers();
+      await eventually('it has the log', () => late.log.status().localHead === 1n);
+      assert.deepEqual(Buffer.from(await create()), SECRET);
+    });
+
+    it('reports a forged entry once it has caught up', async () => {
+      const forged = { type: 'put', key: 'vault/v/data-key/0', value: SECRET } as const;
+      const { late, connectPeers } = await joinBehind((quorum) =>
+        quorum.client().txn({ compare: [], success: [forged] }),
+      );
+      connectPeers();
+      await eventually('it is reported', () => /not signed/.test(late.log.status().notice));
+    });
+  });
+
   it('gives every put and erasure a definite outcome, whichever responses are lost', async () => {
     const chance = new Chance(7);
     const rates = { latencyMsMax: 0, lost: 0, unclear: 0.4, watchLost: 0, watchRepeated: 0, watchOld: 0 };
@@ -169,7 +242,7 @@ describe('the vault of a cluster', () => {
     const { signer } = first;
     const quorum = cluster.quorum.client(faults);
     const context = { quorum, clusterId: CLUSTER, signer, keys: cluster.keys, timeoutMs: 1000 };
-    const vault = new ReplicatedVault({ ...context, local: memoryVault() });
+    const vault = new ReplicatedVault({ ...context, local: memoryVault(), catchUp: async () => true });
     const { store } = cluster.quorum;
     for (let i = 0; i < 100; i++) {
       const name = `data-key/${i}`;
