@@ -15,6 +15,7 @@ import { runHaproxy } from '../haproxy.ts';
 import { postconfLines, postfix } from '../node/mail/send/real-servers.ts';
 import { subnet } from '../subnet.ts';
 import { tlsServerFiles } from '../tls-server-files.ts';
+import type { GuideMachineName } from './guide-commands.ts';
 import { type SubnetGateway, subnetGateway } from './subnet-gateway.ts';
 
 export const SERVICE = 'secure.example.com';
@@ -37,7 +38,12 @@ const toCidr = (host: keyof typeof HOSTS): string => `${HOSTS[host]}/24`;
 
 export type HaPair = Awaited<ReturnType<typeof haPair>>;
 
-export async function haPair(rules: RuleSet['rules']) {
+export interface PairOptions {
+  /** Additional environment variables for each machine. */
+  readonly env?: Partial<Record<GuideMachineName, Readonly<Record<string, string>>>>;
+}
+
+export async function haPair(rules: RuleSet['rules'], { env }: PairOptions = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-pair-'));
   const network = subnet();
   network.attach(toCidr('mail.example.com'));
@@ -49,15 +55,26 @@ export async function haPair(rules: RuleSet['rules']) {
       etcd: { address: HOSTS[hostname], advertiseHost: hostname },
     };
     const settings = { node, hostname, cluster, ...(node === 'gateway-1' && { tryOut: true }) };
-    return Object.assign(subnetGateway(network.add(toCidr(hostname)), join(folder, node), settings), {
-      node,
-      hostname,
-    });
+    return Object.assign(
+      subnetGateway(network.add(toCidr(hostname)), join(folder, node), settings, {
+        hostname: node,
+        env: env?.[node],
+      }),
+      {
+        node,
+        hostname,
+      },
+    );
   }) as [Member, Member];
-  const webmail = subnetGateway(network.add(toCidr('webmail.example.com')), join(folder, 'webmail'), {
-    hostname: 'webmail.example.com',
-    webmail: { address: '0.0.0.0', linkAddress: '0.0.0.0', freeBytesMin: 0 },
-  });
+  const webmail = subnetGateway(
+    network.add(toCidr('webmail.example.com')),
+    join(folder, 'webmail'),
+    {
+      hostname: 'webmail.example.com',
+      webmail: { address: '0.0.0.0', linkAddress: '0.0.0.0', freeBytesMin: 0 },
+    },
+    { hostname: 'webmail' },
+  );
   const output = (): string =>
     [first, second].map((gateway) => `── ${gateway.node}\n${gateway.output().slice(-6000)}`).join('\n');
 
@@ -127,6 +144,8 @@ export async function haPair(rules: RuleSet['rules']) {
   return {
     first,
     second,
+    /** For `runGuide`. */
+    machines: { 'gateway-1': first, 'gateway-2': second },
     mailServer,
     haproxy,
     mailboxes,

@@ -12,31 +12,51 @@ import { shareCache } from '../gateway/run-gateway.ts';
 import { until } from '../gateway/until.ts';
 import { PROGRAM } from '../program.ts';
 import type { SubnetMachine } from '../subnet.ts';
-import { cliUnder, succeeds } from './run-cluster.ts';
+import { machineShell } from './machine-shell.ts';
+import { succeeds } from './run-cluster.ts';
 
 const START_MS = 240_000;
 
 export type SubnetGateway = ReturnType<typeof subnetGateway>;
 
+interface MachineOptions {
+  /** The kernel's host name. */
+  readonly hostname: string;
+  /** Additional variables for every process on the machine. */
+  readonly env?: Readonly<Record<string, string>> | undefined;
+}
+
+const quote = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
+const isRunning = ({ exitCode, signalCode }: ChildProcess): boolean =>
+  exitCode === null && signalCode === null;
+
 /** `settings` is its `sealgate.yaml`. */
-export function subnetGateway(machine: SubnetMachine, folder: string, settings: object) {
+export function subnetGateway(
+  machine: SubnetMachine,
+  folder: string,
+  settings: object,
+  options: MachineOptions = { hostname: 'gateway' },
+) {
   const settingsFile = join(folder, 'sealgate.yaml');
   const helper = join(folder, 'address');
-  const socket = join(helper, 'address.sock');
   const layout = dataLayout(join(folder, 'data'));
+  const env = {
+    ...process.env,
+    SEALGATE_CONFIG: settingsFile,
+    SEALGATE_ADDRESS_SOCKET: join(helper, 'address.sock'),
+    SEALGATE_LOG_LEVEL: process.env.SEALGATE_TEST_LOG_LEVEL ?? 'warn',
+    ...options.env,
+  };
+  const withHostname = ['unshare', '--uts', 'sh', '-c', 'hostname "$0" && exec "$@"', options.hostname];
   mkdirSync(folder);
-  writeFileSync(settingsFile, stringify({ data: 'data', ...settings }));
+  writeFileSync(settingsFile, stringify({ ...settings, data: 'data' }));
   shareCache(layout.root);
   let children: ChildProcess[] = [];
+  let supervisor: ChildProcess | undefined;
   let output = '';
 
-  function launch(...words: string[]): void {
-    const env = {
-      ...process.env,
-      SEALGATE_ADDRESS_SOCKET: socket,
-      SEALGATE_LOG_LEVEL: process.env.SEALGATE_TEST_LOG_LEVEL ?? 'warn',
-    };
-    const child = spawn(...machine.command(process.execPath, PROGRAM, ...words), {
+  function launch(...words: string[]): ChildProcess {
+    const child = spawn(...machine.command(...withHostname, process.execPath, PROGRAM, ...words), {
       env,
       stdio: ['ignore', 'pipe', 'pipe'],
     });
@@ -45,19 +65,35 @@ export function subnetGateway(machine: SubnetMachine, folder: string, settings: 
         output += piece;
       });
     children.push(child);
+    return child;
   }
-  async function started(line: RegExp, ...words: string[]): Promise<void> {
+  /** Call it right after `launch`. */
+  async function started(child: ChildProcess, line: RegExp): Promise<void> {
     const from = output.length;
-    launch(...words);
-    const hasExited = (): boolean => children.some(({ exitCode }) => exitCode !== null);
     await until(
-      () => hasExited() || line.test(output.slice(from)),
+      () => child.exitCode !== null || line.test(output.slice(from)),
       START_MS,
       () => output,
     );
-    assert.ok(!hasExited(), output);
+    assert.equal(child.exitCode, null, output);
   }
-  const attempt = (...words: string[]) => cliUnder(machine.command().flat(), settingsFile, ...words);
+  const service = {
+    mainPid: (): number => (supervisor && isRunning(supervisor) ? (supervisor.pid ?? 0) : 0),
+    async start(): Promise<void> {
+      if (service.mainPid() !== 0) return;
+      await started(launch('cluster', 'serve-address', '--folder', helper), /SEALGATE_ADDRESS_SOCKET/);
+      supervisor = launch('start');
+      await started(supervisor, /is ready|Sealgate is running/);
+    },
+    async stop(): Promise<void> {
+      for (const child of children.splice(0).reverse().filter(isRunning)) {
+        child.kill('SIGTERM');
+        await once(child, 'exit');
+      }
+    },
+  };
+  const shell = machineShell({ folder, wrapper: machine.command(...withHostname).flat(), env, service });
+  const attempt = (...words: string[]) => shell(['sealgate', ...words.map(quote)].join(' '));
   const pids = (): number[] =>
     (
       execFileSync('ip', ['netns', 'pids', basename(machine.namespace)], { encoding: 'utf8' }).match(
@@ -67,6 +103,11 @@ export function subnetGateway(machine: SubnetMachine, folder: string, settings: 
 
   return {
     machine,
+    /** The working directory of its shell. */
+    folder,
+    settingsFile,
+    layout,
+    shell,
     admin: createAdminClient(layout),
     /** The number of changes that it has made offline and not yet merged. */
     async offlineChanges(): Promise<number> {
@@ -83,17 +124,20 @@ export function subnetGateway(machine: SubnetMachine, folder: string, settings: 
       return join(folder, name);
     },
     async powerOn(): Promise<void> {
+      const from = output.length;
       machine.setConnected(true);
-      await started(/SEALGATE_ADDRESS_SOCKET/, 'cluster', 'serve-address', '--folder', helper);
-      await started(/is ready/, 'start', '--config', settingsFile);
+      await service.start();
+      await until(
+        () => /is ready/.test(output.slice(from)),
+        START_MS,
+        () => output,
+      );
     },
-    startWebmail: () => started(/SGW1\./, 'webmail', '--config', settingsFile),
+    startWebmail: () => started(launch('webmail'), /SGW1\./),
     /** Nothing leaves the machine afterwards, not even a TCP reset or a last VRRP advertisement. */
     async powerOff(): Promise<void> {
       machine.setConnected(false);
-      const exits = children
-        .filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null)
-        .map((child) => once(child, 'exit'));
+      const exits = children.filter(isRunning).map((child) => once(child, 'exit'));
       children = [];
       for (let left = pids(); left.length > 0; left = pids()) for (const pid of left) kill(pid);
       await Promise.all(exits);
