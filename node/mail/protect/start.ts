@@ -229,6 +229,7 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
   const { settings, layout, log } = context;
   const { node, hostname } = settings;
   const nowMs = (): number => Date.now();
+  const state = createPipelineStateWriter(layout); // Before any wait, so that the last run's reasons do not linger.
   const eventLog = shutdown.add(createLedgerClient(layout.ledgerSocket));
   const cluster = shutdown.add(createClusterClient(layout.ledgerSocket));
   const keys = shutdown.add(createKeysClient(layout));
@@ -270,7 +271,6 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
     log.fatal({ error: error.message }, 'cannot follow the event log');
     process.exit(1); // The supervisor restarts the process; messages stay in the spool.
   });
-  const state = createPipelineStateWriter(layout);
   const publicHost = (): string | null => publicRootsHost(settings, models);
   const search = createPartnerKeySearch({ models, fetch, keys, layout, nowMs, log, publicHost });
   const untrustedCas = shutdown.add(trackUntrustedCas(layout, nowMs));
@@ -504,6 +504,7 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
       onWait(spoolId, reason) {
         deps.state.setWaitReason(spoolId, reason);
         if (reason === null) deps.replyOrder.remove(spoolId);
+        else deps.replyOrder.defer(spoolId, reason);
       },
       quarantine,
     },

@@ -31,7 +31,7 @@ function connect<Port>(
   const { call, close } = createRetryingClient<Port>(
     socketPath,
     restartWaitMs,
-    (problem) => new KeysError('unavailable', `the keys process is not responding: ${problem}`),
+    (problem) => new KeysError('unavailable', problem),
   );
   return { ...portClient<Port>(methods, call), close };
 }

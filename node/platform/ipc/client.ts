@@ -10,6 +10,7 @@ import { connect, type Socket } from 'node:net';
 import { createFrameReader, encodeFrame } from './frame.ts';
 import type { Call, Method, Request, Result } from './port.ts';
 import { tokenFilePath } from './server.ts';
+import { socketServerName } from './socket-server.ts';
 
 /** An error returned by the other process. `code` is one of its documented codes. */
 export class IpcError extends Error {
@@ -46,6 +47,9 @@ interface PendingCall {
   onItem?(value: unknown): Promise<void> | void;
 }
 
+/** The server has stopped or not started yet. Other errors, such as a missing permission, keep their details. */
+const SERVER_DOWN_CODES: readonly string[] = ['ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE', 'EAGAIN'];
+
 /** Shared by all clients of a thread. Otherwise Node.js allocates and frees a buffer of this size for each response. */
 const readBuffer = Buffer.allocUnsafeSlow(64 * 1024);
 
@@ -57,6 +61,11 @@ export function createIpcClient<Port, Streams = unknown>(
   let socket: Socket | null = null;
   let nextId = 1;
   const pending = new Map<number, PendingCall>();
+
+  const serverDownError = (): IpcError =>
+    new IpcError('disconnected', `the ${socketServerName(socketPath)} process is not responding`);
+  const toDisconnection = ({ code = '', message }: NodeJS.ErrnoException): IpcError =>
+    SERVER_DOWN_CODES.includes(code) ? serverDownError() : new IpcError('disconnected', message);
 
   function disconnect(error: Error): void {
     socket?.uncork();
@@ -109,10 +118,10 @@ export function createIpcClient<Port, Streams = unknown>(
     const connection = connect({ path: socketPath, onread: { buffer: readBuffer, callback: onRead } });
     socket = connection;
     connection.on('error', (error) => {
-      if (socket === connection) disconnect(new IpcError('disconnected', error.message));
+      if (socket === connection) disconnect(toDisconnection(error));
     });
     connection.on('close', () => {
-      if (socket === connection) disconnect(new IpcError('disconnected', `${socketPath} closed`));
+      if (socket === connection) disconnect(serverDownError());
     });
     if (tokenFile !== null) connection.write(encodeFrame({ token: readFileSync(tokenFile, 'utf8') }));
     return connection;
@@ -130,7 +139,7 @@ export function createIpcClient<Port, Streams = unknown>(
       connection.write(encodeFrame({ id, method, params }));
     } catch (error) {
       pending.delete(id);
-      entry.reject(new IpcError('disconnected', (error as Error).message));
+      entry.reject(toDisconnection(error as Error));
     }
     return id;
   }

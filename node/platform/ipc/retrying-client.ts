@@ -1,6 +1,7 @@
 /** An IPC client that survives a restart of the server by retrying for up to `waitMs`. Only for idempotent calls. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createIpcClient, type IpcClient, IpcError } from './client.ts';
+import { socketServerName } from './socket-server.ts';
 
 const RETRY_MS = 50;
 
@@ -16,7 +17,10 @@ export function createRetryingClient<Port>(
     async call(method, request) {
       const deadlineMs = performance.now() + waitMs;
       for (;;) {
-        if (closed) throw createUnavailableError('the client is closed');
+        if (closed)
+          throw createUnavailableError(
+            `the connection to the ${socketServerName(socketPath)} process is closed`,
+          );
         try {
           return await ipc.call(method, request);
         } catch (error) {

@@ -11,6 +11,7 @@ const CATCH_UP_MS = 5000;
 const PARSE_WAIT_MS = 5000;
 
 const UNREAD_REASON = 'an earlier message, which may belong to the conversation, has not been read yet';
+const ORIGINAL_REASON = 'an earlier message of the conversation is still waiting';
 
 interface Unparsed {
   readonly deadlineMs: number;
@@ -131,6 +132,11 @@ export class ReplyOrder {
     }
   }
 
+  /** Records why the message is deferred. A reply that is deferred for another reason does not wait for its original yet. */
+  defer(spoolId: string, reason: string): void {
+    if (reason !== ORIGINAL_REASON) this.#awaited.delete(spoolId);
+  }
+
   /** The spool id of the earlier message that this one waits for, if any. */
   findAwaited(spoolId: string): string | undefined {
     return this.#awaited.get(spoolId);
@@ -176,7 +182,7 @@ export class ReplyOrder {
         ?.findLast((other) => isOriginal(other) && applies(other, key));
       if (original === undefined) continue;
       this.#awaited.set(spoolId, original.spoolId);
-      return 'an earlier message of the conversation is still waiting';
+      return ORIGINAL_REASON;
     }
     return null;
   }

@@ -127,9 +127,9 @@ export function createDispatcher<R>(
       if (isUncertain) uncertainRetries += 1;
       const isOutOfRetries = isUncertain && uncertainRetries >= UNCERTAIN_RETRIES_MAX;
       if (result.kind === 'deferred' && !isOutOfRetries) {
+        ports.onWait(spoolId, result.reason);
         const againInMs = scheduleRetry(spoolId, waitMs);
         ports.log.warn({ spoolId, reason: result.reason, againInMs }, 'message deferred');
-        ports.onWait(spoolId, result.reason);
         await wait(spoolId, againInMs);
         waitMs = Math.min(waitMs * 2, RETRY_MAX_MS);
         if (stopped) return;

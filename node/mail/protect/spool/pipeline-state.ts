@@ -30,12 +30,12 @@ export interface PipelineStateWriter {
   readonly reasons: ReadonlyMap<string, string>;
 }
 
-export function createPipelineStateWriter({
-  pipelineState: path,
-}: Pick<Layout, 'pipelineState'>): PipelineStateWriter {
+/** Clears the previous run's reasons. Its facts are still in the outbox. */
+export function createPipelineStateWriter(layout: Pick<Layout, 'pipelineState'>): PipelineStateWriter {
+  const path = layout.pipelineState;
   const reasons = new Map<string, string>();
   const counts = new Map<string, number>();
-  let facts = 0;
+  let { facts } = readPipelineState(layout);
   let written = '';
 
   function adjustCount(reason: string, delta: 1 | -1): void {

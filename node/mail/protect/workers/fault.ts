@@ -55,6 +55,7 @@ const SELF_EXPLANATORY_CODES: ReadonlySet<string> = new Set([
   DIRECTORY_LOOKUP_PENDING,
   LOOKUP_PENDING,
   CERTIFICATE_PENDING,
+  'disconnected',
   'unavailable',
 ]);
 

@@ -334,3 +334,47 @@ it('retries each message of a chain when the one before it leaves, and only the 
   await setImmediate();
   assert.deepEqual(settled, ids);
 });
+
+it('retries a message of a chain on a timer if it was deferred for another reason', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const order = new ReplyOrder();
+  const ids = Array.from({ length: 5 }, (_, n) => newSpoolId('gw', 1, 1000 + n));
+  const reasons = new Map<string, string | null>();
+  let outage: string | null = 'the ledger process is not responding';
+  async function run({ spoolId }: SpooledJob) {
+    order.enter(spoolId);
+    order.identify(spoolId, { messageId: spoolId, keys: ['meeting:1'] });
+    const orderReason = await order.reasonToWait(spoolId, ['meeting:1']);
+    return {
+      kind: 'deferred',
+      reason: outage ?? orderReason ?? 'a key is lost',
+      isUncertain: false,
+    } as const;
+  }
+  const dispatcher = createDispatcher<string>(
+    {
+      pool: { run, drain() {}, dequeue() {} },
+      settle: async () => assert.fail(),
+      quarantine: async () => assert.fail(),
+      isInLocalSpool: () => true,
+      onWait(spoolId, reason) {
+        reasons.set(spoolId, reason);
+        if (reason !== null) order.defer(spoolId, reason);
+      },
+      findAwaited: (spoolId) => order.findAwaited(spoolId),
+      log: createProcessLog('test'),
+    },
+    marks,
+    new Set(),
+  );
+  for (const spoolId of ids) dispatcher.submit({ spoolId, path: spoolId });
+  await setImmediate();
+  assert.deepEqual(new Set(reasons.values()), new Set([outage]));
+  outage = null;
+  t.mock.timers.tick(30_000);
+  await setImmediate();
+  const expected = ['a key is lost', 'an earlier message of the conversation is still waiting'];
+  assert.deepEqual(new Set(reasons.values()), new Set(expected));
+  dispatcher.stop();
+  await dispatcher.idle();
+});
