@@ -76,7 +76,7 @@ function isInGroup(facts: KeyDetails, term: string): boolean {
 const keyIdentity = ({ facts }: OwnKey): string => facts.fingerprint ?? facts.publicKey;
 
 /** Each term is a kind of key, `imported`, `all`, an owner or a key's ID. Returns all the records of the matching keys. */
-function selectKeys({ ownKeys }: Models, rawTerms: readonly string[]): OwnKey[] {
+export function selectKeys({ ownKeys }: Models, rawTerms: readonly string[]): OwnKey[] {
   const terms = rawTerms.map((term) => term.toLowerCase());
   const allKeys = [...ownKeys.all()];
   const unknown = terms.find(
