@@ -158,10 +158,10 @@ describe('two gateways with a token each', () => {
     const refused = await hsm(second, 'move-in', '--reason', reason);
     assert.equal(refused.code, 1);
     for (const [name, site] of Object.entries({ 'gw-1': first, 'gw-2': second })) {
-      const printed = new RegExp(`^on ${name}, .*: sealgate hsm trust (\\S+)$`, 'm').exec(refused.out);
-      await asOfficer(site, 'trust', printed?.[1] ?? assert.fail(refused.out));
+      assert.match(refused.out, new RegExp(`^on ${name}, .*: sealgate hsm trust$`, 'm'));
+      await asOfficer(site, 'trust');
     }
-    await soon(async () => (await home(second)).missing.length === 0);
+    assert.deepEqual((await home(second)).missing, []);
   });
 
   it('notice when trust is withdrawn', async () => {

@@ -361,7 +361,7 @@ describe('the cluster page', () => {
     fake.keyHome = { home: 'software', move: null, gateways, missing, surplus };
     await page.setViewportSize(DESKTOP);
     await page.goto(`${web.url}/cluster`);
-    await page.getByText('sealgate hsm trust MIIBoj').waitFor();
+    await page.getByText('sealgate hsm trust', { exact: true }).waitFor();
     await page.getByText('sealgate hsm distrust 5d3c').waitFor();
     const move = page.getByRole('button', { name: 'Move into HSMs' });
     assert.equal(await move.count(), 0);

@@ -44,7 +44,7 @@ const WITHOUT_PROCEDURE: Exceptions = {
   'it writes what the log has into files of this machine, for a web server': 'certs crl',
   'it prints what is part of the program': 'policy template',
   'it is about the security module of this machine, which the page may need to start':
-    'hsm status, hsm check, hsm unlock, hsm wrapping-key, hsm trust, hsm distrust, hsm build',
+    'hsm setup, hsm status, hsm check, hsm unlock, hsm wrapping-key, hsm trust, hsm distrust, hsm build',
   'it makes a secret that the gateway must never have': 'backup create-key',
   'it runs on a machine that has no page, or none yet':
     'cluster join, cluster stop-etcd, witness join, witness start, webmail token, webmail-only enable, webmail-only status',

@@ -77,7 +77,7 @@ function MissingSteps({
             {trust
               ? t('clusterKey.trust', { gateway, of: trust.gateway })
               : t(tokenProblemKey(exposesKey, Boolean(lacks)), { gateway, lacks })}
-            {trust && <Command text={`sealgate hsm trust ${trust.key}`} />}
+            {trust && <Command text="sealgate hsm trust" />}
           </List.Item>
         ))}
       </List>

@@ -1,4 +1,5 @@
 /** `sealgate hsm move-in` and `move-out`: stores the cluster key (the master key for stored secrets) in HSM tokens or in files. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { command, dryRunOptions, requireOption } from '../core/command.ts';
 import type { Lines } from '../core/output.ts';
@@ -25,12 +26,12 @@ const MOVE_DESCRIPTIONS = {
 /** What must be done before the key can move into the tokens. */
 export const listPrerequisites = ({ missing }: MasterKey): string[] =>
   missing.map(({ gateway, trust, lacks: missingFeature, givesKeyAway: exposesKey }) => {
-    if (trust) return `on ${gateway}, for the token of ${trust.gateway}: sealgate hsm trust ${trust.key}`;
+    if (trust) return `on ${gateway}, for the token of ${trust.gateway}: sealgate hsm trust`;
     if (exposesKey)
       return `on ${gateway}: its token ignores ${missingFeature}, so anyone with the PIN could extract the cluster key; use another token`;
     if (missingFeature)
       return `on ${gateway}: its token lacks ${missingFeature}; allow that in the device and restart the gateway, or use another token`;
-    return `on ${gateway}: its token is not ready, or has not been announced to the other gateways yet: sealgate hsm status`;
+    return `on ${gateway}: it has no token (sealgate hsm setup), or its token is not ready (sealgate hsm status)`;
   });
 
 function describeLocation({ home: store, move }: MasterKey): Lines {
@@ -52,10 +53,23 @@ export const formatMasterKeyStatus = (status: MasterKey): Lines => [
   ),
 ];
 
+const POLL_MS = 500;
+const MOVE_WAIT_MS = 30_000;
+
+/** A move with many keys, or one that is blocked, continues in the background. */
+async function awaitMove(api: Api): Promise<MasterKey> {
+  const deadline = Date.now() + MOVE_WAIT_MS;
+  for (; ; await sleep(POLL_MS)) {
+    const status = await fetchMasterKey(api);
+    if (!status.move || Date.now() > deadline) return status;
+  }
+}
+
 export const moveMasterKeyCommand = (to: keyof typeof MOVE_DESCRIPTIONS, summary: string) =>
   command({
     summary,
-    details: 'Lists any steps that are required first. Repeat the command to see the progress.',
+    details:
+      'Lists any steps that are required first. If the move takes longer than 30 seconds, repeat the command to see the progress.',
     options: dryRunOptions,
     async run({ api, print }, { dryRun, reason }) {
       const status = await fetchMasterKey(api);
@@ -76,8 +90,8 @@ export const moveMasterKeyCommand = (to: keyof typeof MOVE_DESCRIPTIONS, summary
       if (process.stdin.isTTY) process.stderr.write(`${MOVE_DESCRIPTIONS[to].join('\n')}\n`);
       if (!(await confirm('Continue?'))) return false;
       await api.keyHome.move.mutate({ to, reason }); // legacy name
-      const started = await fetchMasterKey(api);
-      print(started, describeLocation(started), 'Repeat the command to see the progress.');
+      const outcome = await awaitMove(api);
+      print(outcome, describeLocation(outcome), outcome.move && 'Repeat the command to see the progress.');
       return true;
     },
   });

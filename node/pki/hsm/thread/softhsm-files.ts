@@ -32,9 +32,22 @@ function findTokensFolder(): string | undefined {
   return file && /^\s*directories\.tokendir\s*=\s*([^#\n]*[^#\s])/m.exec(readFileSync(file, 'utf8'))?.[1];
 }
 
+const isSoftHsm = (manufacturer: string): boolean => manufacturer.startsWith('SoftHSM');
+
+/** Undefined for other modules. The folder's name is a UUID that ends in the serial number. */
+export function findSoftHsmFolder({
+  manufacturer,
+  serial,
+}: Pick<TokenDetails, 'manufacturer' | 'serial'>): string | undefined {
+  const folder = isSoftHsm(manufacturer) ? findTokensFolder() : undefined;
+  if (folder === undefined) return undefined;
+  const name = readdirSync(folder).find((entry) => entry.replaceAll('-', '').endsWith(serial));
+  return name && join(folder, name);
+}
+
 /** Does nothing for other modules. Throws on a disk error. */
 export function syncSoftHsm({ manufacturer }: Pick<TokenDetails, 'manufacturer'>): void {
-  const folder = manufacturer.startsWith('SoftHSM') ? findTokensFolder() : undefined;
+  const folder = isSoftHsm(manufacturer) ? findTokensFolder() : undefined;
   if (folder !== undefined) syncRecent(folder, Date.now() - RECENT_MS);
 }
 

@@ -66,7 +66,6 @@ export function loadModule(path: string): PKCS11 {
 }
 
 export function openSession(p11: PKCS11, selector: TokenSelector): TokenSession {
-  initialize(p11);
   const { slot, token } = findToken(p11, selector);
   const handle = openSlotSession(p11, slot);
   return { p11, handle, slot, token, handleCache: new Map(), privateKeys: new Map(), mechanisms: new Map() };
@@ -97,12 +96,18 @@ function initialize(p11: PKCS11): void {
 /** `ü` may be composed or decomposed, depending on how it was typed. */
 const normalise = (text: string): string => text.normalize('NFC');
 
-function findToken(p11: PKCS11, { token }: TokenSelector): { slot: Handle; token: TokenDetails } {
-  const requested = normalise(token.trimEnd());
-  const tokens = p11.C_GetSlotList(true).flatMap((slot) => {
+/** The initialised tokens. */
+export function listTokens(p11: PKCS11): { slot: Handle; token: TokenDetails }[] {
+  initialize(p11);
+  return p11.C_GetSlotList(true).flatMap((slot) => {
     const token = readTokenDetails(p11, slot);
     return token === null ? [] : [{ slot, token }];
   });
+}
+
+function findToken(p11: PKCS11, { token }: TokenSelector): { slot: Handle; token: TokenDetails } {
+  const requested = normalise(token.trimEnd());
+  const tokens = listTokens(p11);
   const matches = tokens.filter(({ token }) => [token.label, token.serial].includes(requested));
   const [first, second] = matches;
   if (!first) {

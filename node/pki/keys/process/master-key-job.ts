@@ -155,7 +155,7 @@ export class MasterKeyJob {
     await ledger.vault.put(keyRequestName(node), randomBytes(MARKER_BYTES), { onlyIfAbsent: true });
     throw new KeysError(
       'unavailable',
-      'the HSM does not have the cluster key; another gateway will transfer it once its token trusts this one: sealgate hsm move-in --dry-run',
+      'the HSM does not have the cluster key; another gateway will transfer it once its token trusts this one: run `sealgate hsm trust` there',
     );
   }
 

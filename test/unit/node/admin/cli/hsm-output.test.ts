@@ -4,7 +4,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { formatHsmStatus } from '#node/admin/cli/commands/hsm.ts';
+import { formatHsmStatus } from '#node/admin/cli/commands/hsm-output.ts';
 import type { HsmState } from '#node/pki/hsm/port.ts';
 import { cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 

@@ -1,0 +1,59 @@
+/** How the `hsm` commands describe a token. */
+import type { HsmCheck, HsmState, HsmStatus } from '#node/pki/hsm/port.ts';
+import { readPin } from '#node/pki/hsm/process/pin.ts';
+import { flatten, indent, type Lines } from '../core/output.ts';
+import type { HsmSettings } from './hsm-access.ts';
+
+const STATES: Readonly<Record<HsmState, string>> = {
+  ready: 'ready',
+  'not-installed': 'a component must be installed',
+  absent: 'token not found: check the module, the device and the name of the token',
+  'no-pin': 'waiting for its PIN: sealgate hsm unlock',
+  'wrong-pin': 'it rejected the PIN, which is not tried again: sealgate hsm unlock',
+  'pin-locked': 'its PIN is locked: the security officer must set another',
+  slow: 'it does not respond in time',
+  failing: "its module fails: see the error (CKR_…) in the gateway's log",
+};
+
+export const OPERATIONS: Readonly<Record<HsmCheck['use'], readonly [name: string, ifMissing: string]>> = {
+  seal: ['seal secrets', 'the cluster key cannot be stored in this token'],
+  guard: ['guard the sealing key', 'anyone with the PIN can extract the cluster key from this token'],
+  'move-sealing-key': ['share a sealing key', 'it cannot share the cluster key with other tokens'],
+  'rsa-sign': ['sign with RSA', 'no RSA keys for users or CAs'],
+  'rsa-pss-sign': ['sign with RSA-PSS', 'signatures by RSA keys use PKCS#1 v1.5'],
+  'rsa-decrypt': ['decrypt with RSA', 'mail to RSA keys in this token cannot be decrypted'],
+  'ecdsa-sign': ['sign with ECDSA', 'no signing keys on NIST curves'],
+  ecdh: ['decrypt by ECDH', 'mail to keys on NIST curves in this token cannot be decrypted'],
+  'ed25519-sign': ['sign with Ed25519', 'no Ed25519 keys'],
+  'import-key': ['import a private key', 'existing keys cannot be moved into this token'],
+};
+
+export const describeMissingMechanisms = (missing: HsmStatus['lacks']): Lines =>
+  missing.map(({ use, mechanism }) => `!  it lacks ${mechanism}: ${OPERATIONS[use][1]}`);
+
+export const formatWrappingKey = (sha256: string): string => `SHA-256 of its wrapping key: ${sha256}`;
+
+export const formatHsmStatus = (
+  { state, missing, token, lacks: missingMechanisms, sessions }: HsmStatus,
+  settings: Pick<HsmSettings, 'token' | 'pin'>,
+): string[] =>
+  flatten([
+    `${token ? `${token.label} (serial number ${token.serial})` : settings.token}: ${STATES[state]}`,
+    indent('!  ', [pinAdvice(state, settings.pin), missing]),
+    token && `${token.manufacturer} ${token.model}, firmware ${token.firmware}`,
+    `sessions in use: ${sessions.inUse} of ${sessions.max}`,
+    describeMissingMechanisms(missingMechanisms),
+  ]);
+
+/** A PIN entered at the prompt lasts only until the next start, so the configured one must be fixed too. */
+function pinAdvice(state: HsmState, pin: HsmSettings['pin']): Lines {
+  if (!pin) return null;
+  const source = pin.file ?? `the credential ${pin.credential}`;
+  if (state === 'wrong-pin') return `correct the PIN in ${source}`;
+  if (state !== 'no-pin') return null;
+  // Only the service can read its credentials.
+  if (pin.file === undefined)
+    return `the gateway has no PIN from ${source}: see LoadCredentialEncrypted in its unit`;
+  const result = readPin(pin);
+  return result.pin === null ? result.problem : `the user of the gateway must be able to read ${source}`;
+}
