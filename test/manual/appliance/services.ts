@@ -32,7 +32,7 @@ publish: {address: 127.0.0.1, port: 446, tls: own-ca}
 logs: {syslog: 'udp://127.0.0.1:5514'}
 `;
 
-/** The lines from docs/guides/hsm.md and docs/reference/hsm.md. */
+/** The lines from docs/reference/hsm.md. */
 const FOR_SOFTHSM = `[Service]
 LoadCredentialEncrypted=hsm-pin:/etc/sealgate/hsm-pin.cred
 SupplementaryGroups=softhsm

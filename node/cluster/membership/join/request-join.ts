@@ -199,7 +199,7 @@ function refusalError(refusal: JoinRefusal, detail: string, { atMs }: JoinReques
       return refused(`That gateway does not vote and cannot admit others. Ask one of: ${detail}`);
     case 'no-security-module':
       return refused(
-        'The cluster key lives in the security modules of the gateways, and the settings of this one name none. Set hsm in sealgate.yaml, then join with the same token.',
+        'The cluster key lives in the security modules of the gateways, and the settings of this one name none. Run `sealgate hsm setup`, then join with the same token.',
       );
     case 'busy':
       return new ClusterError(
