@@ -1,6 +1,6 @@
 /** The results of a failover drill. */
 
-export const DRILL_SERVICES = ['smtp', 'portal', 'key-server', 'admin-ui'] as const;
+export const DRILL_SERVICES = ['smtp', 'webmail', 'portal', 'key-server', 'admin-ui'] as const;
 export type DrillService = (typeof DRILL_SERVICES)[number];
 
 /** The code of a text in `locales/<language>/admin/drill.json`, and the values for its placeholders. */

@@ -91,7 +91,8 @@ export async function superviseFrontEnd(
       getSharedSettings: trackUse(getSharedSettings),
       branding: trackUse(branding),
     };
-    const getConfig = () => ({ ...calls.start({}), virtual: getVirtualListeners(settings) });
+    const gateway = settings.webmail?.builtIn ? { name: settings.node, dataFolder: layout.root } : null;
+    const getConfig = () => ({ ...calls.start({}), virtual: getVirtualListeners(settings), gateway });
     serveChild<FrontEndPort>(
       worker.process,
       { ...calls, ...tracked, start: getConfig, reportListenError, sync },

@@ -112,7 +112,11 @@ export interface FrontEndCalls extends RelayCall {
 
 /** Adds the calls that the front end's supervisor serves itself. */
 export interface FrontEndPort extends FrontEndCalls, VisitorCalls, SyncPort {
-  start(params: Record<never, never>): FrontEndConfig & { readonly virtual: VirtualListeners };
+  start(params: Record<never, never>): FrontEndConfig & {
+    readonly virtual: VirtualListeners;
+    /** The gateway of a built-in server, which takes part in its failover drills. */
+    readonly gateway: { readonly name: string; readonly dataFolder: string } | null;
+  };
   /** Takes the properties of the error. */
   reportListenError(error: { readonly message: string }): void;
 }

@@ -1,6 +1,8 @@
 /** The webmail front end: signs partners in and proxies their requests to their session's process. */
 
+import { dataLayout } from '#node/platform/config/layout.ts';
 import { delegateSyncs } from '#node/platform/files/delegated-sync.ts';
+import { createDrillResponder } from '#node/platform/http/drill-responder.ts';
 import { parentClient } from '#node/platform/ipc/parent-calls.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { extendListeners } from '#node/platform/service-address/virtual-listeners.ts';
@@ -14,7 +16,9 @@ delegateSyncs(parent.sync);
 const config = await parent.start({});
 const log = createProcessLog('webmail-door');
 if (config.virtual.addresses.length > 0) extendListeners(config.virtual, log);
-await startFrontEnd(config, parent, log).catch(async (error: Error) => {
+const { gateway } = config;
+const drill = gateway ? createDrillResponder(gateway.name, dataLayout(gateway.dataFolder), log) : undefined;
+await startFrontEnd(config, parent, log, drill).catch(async (error: Error) => {
   // For example, the port is in use. The parent tells the operator which setting is at fault.
   await parent.reportListenError({ ...error, message: error.message });
   process.exit(1);

@@ -35,6 +35,7 @@ import {
   readInvitation,
 } from '#node/partners/webmail/protocol/invitation-link.ts';
 import { serveVisitors, VISITOR_PATH } from '#node/partners/webmail/visitors/serve-visitors.ts';
+import type { DrillResponder } from '#node/platform/http/drill-responder.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { withHostCertificates } from './domain-hosts.ts';
 import type { FrontEndConfig, FrontEndParent, SessionHandle } from './front-end-calls.ts';
@@ -95,10 +96,16 @@ const SESSION_END_PAGES = [
   ['/too-many-codes', 'tooManyCodes'],
 ] as const;
 
-export async function startFrontEnd(config: FrontEndConfig, parent: FrontEndParent, log: Log): Promise<void> {
+export async function startFrontEnd(
+  config: FrontEndConfig,
+  parent: FrontEndParent,
+  log: Log,
+  drill?: DrillResponder,
+): Promise<void> {
   const certificate = withHostCertificates(config);
   const isTls = certificate !== null || config.behindTls;
   const app = createPublicApp({
+    drill,
     certificate,
     SNICallback: certificate?.SNICallback,
     isBehindTls: config.behindTls,

@@ -1,5 +1,6 @@
 /** A gateway's own view of whether it is fit for a failover drill, and the listeners that the drill can reach. */
 import type { DrillNote, DrillService } from '#domain/admin/system/drill-report.ts';
+import { builtInServerName } from '#domain/partners/webmail/built-in-server.ts';
 import { allAlerts, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ServerList } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
@@ -35,12 +36,25 @@ const BLOCKING_ALERTS: readonly string[] = [
 export interface DrillFacts {
   readonly hostname: string;
   readonly holdsAddress: boolean;
+  /** Absent in releases whose webmail takes no part in a drill. */
+  readonly testsWebmail?: true;
   readonly obstacles: readonly DrillNote[];
   /** For each TLS server, a text that is equal on gateways whose certificates are interchangeable. */
   readonly certificates: Readonly<Record<string, string>>;
 }
 
 export const drillNote = (code: string, params: DrillNote['params'] = {}): DrillNote => ({ code, params });
+
+/** Mailboxes are copied through the gateways, so each must reach its own built-in server and those of the others. */
+function findWebmailObstacles({ node: gateway, webmail }: Settings, status: GatewayStatus): DrillNote[] {
+  if (!webmail?.builtIn) return [];
+  return (status.cluster?.members ?? []).flatMap(({ name, isSelf }) => {
+    const server = builtInServerName(name);
+    const state = status.webmail?.servers.find((candidate) => candidate.name === server);
+    const isUnusable = state ? state.problem !== null : isSelf;
+    return isUnusable ? [drillNote('no-webmail', { gateway, server })] : [];
+  });
+}
 
 export function buildDrillFacts(
   settings: Settings,
@@ -65,16 +79,18 @@ export function buildDrillFacts(
   };
   return {
     hostname,
+    testsWebmail: true,
     holdsAddress: filterAssignedAddresses(service.addresses, localAddresses()).length > 0,
     obstacles: [
       ...[...new Set(alerts.map(({ code }) => code))].map((alert) => drillNote('alert', { gateway, alert })),
       ...Object.entries(problems).flatMap(([code, applies]) =>
         applies ? [drillNote(code, { gateway })] : [],
       ),
+      ...findWebmailObstacles(settings, status),
     ],
     certificates: Object.fromEntries(
       rows
-        .filter(({ server }) => server !== 'webmail')
+        .filter(({ server }) => server !== 'webmail' || settings.webmail?.builtIn)
         .map(({ server, source, certificate, shared }) => {
           const usesShared = shared?.gateways.some(
             ({ name, state }) => name === gateway && state === 'installed',
@@ -95,12 +111,14 @@ export function listDrillEndpoints(
   const {
     service: { name, addresses },
     receive,
+    webmail,
     portal,
     publish,
     web,
   } = settings;
   const listeners = [
     ...receive.listeners.map((listener) => ['smtp', listener] as const),
+    ['webmail', webmail?.builtIn ? webmail : undefined] as const,
     ['portal', portal] as const,
     ['key-server', publish] as const,
     ['admin-ui', web] as const,

@@ -167,8 +167,13 @@ export function createFailoverDrill(
     if ((await listMembers()).length < 2) return blockedPlan('no-cluster');
     if ((await findLatestReport())?.state === 'running') return blockedPlan('running');
     const { gateways, obstacles } = await collectFacts();
+    const hasOlderGateway = gateways.some(({ facts }) => facts !== null && !facts.testsWebmail);
+    const isWebmailUntestable = hasOlderGateway && settings.webmail?.builtIn && !skip.includes('webmail');
+    const skipped: readonly DrillService[] = isWebmailUntestable ? [...skip, 'webmail'] : skip;
     const certificateSets = gateways.flatMap(({ facts }) => (facts ? [facts.certificates] : []));
-    for (const server of new Set(certificateSets.flatMap(Object.keys)))
+    const servers = new Set(certificateSets.flatMap(Object.keys));
+    if (skipped.includes('webmail')) servers.delete('webmail');
+    for (const server of servers)
       if (new Set(certificateSets.map((byServer) => byServer[server])).size > 1)
         obstacles.push(drillNote('certificates', { server }));
     const routes = await testRoutes(gateways.filter(({ facts }) => facts !== null));
@@ -181,11 +186,13 @@ export function createFailoverDrill(
         untested: [],
         obstacles: [...obstacles, drillNote('no-address')],
       };
-    const reachable = await reachableEndpoints(gateways, skip);
+    const reachable = await reachableEndpoints(gateways, skipped);
     return {
       gateways: names,
       endpoints: reachable.endpoints,
-      untested: [...reachable.untested, ...routes.untested],
+      untested: [...reachable.untested, ...routes.untested].map((note) =>
+        isWebmailUntestable && note.params.service === 'webmail' ? { ...note, code: 'older-version' } : note,
+      ),
       obstacles: [...obstacles, ...reachable.obstacles],
     };
   }
