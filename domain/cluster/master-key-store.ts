@@ -175,6 +175,22 @@ export const isProtectionAttribute = (mechanism: string): boolean => mechanism.s
 export const isSameToken = (a: GatewayToken, b: GatewayToken): boolean =>
   a.token === b.token && a.wrappingKey === b.wrappingKey;
 
+/** The tokens of the other `gateways` that `node` passes keys to: those that its token trusts, and its own where they share it. */
+export function listRecipientTokens(
+  { tokens }: Pick<KeyStoreState, 'tokens'>,
+  node: string,
+  gateways: readonly string[],
+): GatewayToken[] {
+  const own = tokens.find((token) => token.node === node);
+  if (!own) return [];
+  return tokens.filter(
+    (other) =>
+      other !== own &&
+      gateways.includes(other.node) &&
+      (own.trusts.includes(other.node) || isSameToken(own, other)),
+  );
+}
+
 /** Tokens that only removed gateways used and that the token of `node` still trusts. */
 export function findStaleTokenTrust(
   { tokens }: Pick<KeyStoreState, 'tokens'>,

@@ -10,6 +10,7 @@ import { createMonthlyReportJob } from '#node/admin/features/monitoring/reports/
 import { createBuiltInWebmailJob } from '#node/admin/features/partners/webmail/register-built-in.ts';
 import { createPublicationUpdater } from '#node/admin/features/pki/discovery/publish-statement.ts';
 import { createHsmHandlesJob } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
+import { createKeyReplicationJob } from '#node/admin/features/pki/hsm-keys/replicate-keys.ts';
 import { createTlsRootsPublisher } from '#node/admin/features/pki/public-roots/publish-tls-roots.ts';
 import { publishDueDrafts } from '#node/admin/features/policy/rules/policy-service.ts';
 import { createDivergenceCleaner } from '#node/admin/features/system/divergences/local-divergences.ts';
@@ -139,6 +140,7 @@ export function createAdminJobs(
     deps.offlineConflicts.job,
     createBuiltInWebmailJob(deps),
     createHsmHandlesJob(deps),
+    createKeyReplicationJob(deps),
     createProviderChecksJob(deps, createOperatorsService(deps), isLeaderFor('provider-checks')),
   ];
 }

@@ -20,7 +20,7 @@ import {
   keyStorageSetting,
 } from '#domain/pki/keys/key-storage-policy.ts';
 import { toRecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
-import type { KeyAlgorithm, KeysPort } from '#node/pki/keys/port.ts';
+import { type KeyAlgorithm, type KeysPort, listHsmKeyUris } from '#node/pki/keys/port.ts';
 import { type CommandMeta, loadSetting, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
 
@@ -31,13 +31,16 @@ export interface KeyToRecord {
   buildEvent(index: number): NewEvent;
 }
 
-export type KeyStorage = Pick<KeyDetails, 'secret' | 'resident' | 'hsmParts' | 'imported'>;
+export type KeyStorage = Pick<KeyDetails, 'secret' | 'resident' | 'hsmParts' | 'wrappable' | 'imported'>;
 
 /** Most HSMs do not support the other types (Ed25519, post-quantum), so those are sealed in the log. */
 const HSM_KEY_TYPES: ReadonlySet<KeyAlgorithm['type']> = new Set(['rsa', 'ec']);
 
-export const readKeyStoragePolicy = async ({ ledger }: Pick<CaPorts, 'ledger'>): Promise<KeyStoragePolicy> =>
-  await loadSetting(ledger, keyStorageSetting);
+export const readKeyStoragePolicy = async ({
+  ledger,
+}: {
+  readonly ledger: Pick<CaPorts['ledger'], 'readStream'>;
+}): Promise<KeyStoragePolicy> => await loadSetting(ledger, keyStorageSetting);
 
 export async function generateKey(
   ports: Pick<CaPorts, 'keys' | 'ledger'>,
@@ -64,7 +67,7 @@ export async function generateKey(
     keyId,
     ...('secret' in created
       ? { secret: toRecordedSecret(created.secret) }
-      : { resident: { [created.gateway]: created.uri } }),
+      : { resident: listHsmKeyUris(created), wrappable: created.wrappable }),
   };
   return {
     keyId,

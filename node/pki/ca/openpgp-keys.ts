@@ -220,7 +220,8 @@ async function addSubkey(
     keyId,
     eventRef: destinations[0]!.eventRef,
   });
-  const storage: KeyStorage = isImported(key) ? { ...location, imported: true } : location;
+  const whole = { ...location, wrappable: key.wrappable && location.wrappable };
+  const storage: KeyStorage = isImported(key) ? { ...whole, imported: true } : whole;
   return { subkey, storages: destinations.map(() => storage) };
 }
 

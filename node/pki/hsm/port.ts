@@ -21,7 +21,7 @@ export type HsmErrorCode =
   | 'malformed'
   /** The module lacks a mechanism, which the message names. Permanent. */
   | 'not-supported'
-  /** `wrapSealingKey`: the security officer has not marked that key as trusted on this token. */
+  /** `wrapSealingKey`, `wrapKey`: the security officer has not marked that key as trusted on this token. */
   | 'not-trusted'
   /** No token, no PIN, a rejected PIN, or the process is not running. Retry later, once the cause is fixed. */
   | 'unavailable'
@@ -92,6 +92,22 @@ export interface HsmKey {
   readonly uri: string;
 }
 
+export const HSM_KEY_TYPES = ['rsa', 'ec', 'ed25519', 'x25519'] as const;
+export type HsmKeyType = (typeof HSM_KEY_TYPES)[number];
+
+export interface KeyOptions {
+  /** The key can be wrapped for trusted tokens. Set it only if `findWrappingLimit` finds none. */
+  readonly wrappable?: boolean;
+}
+
+/** A private key on its way to one token. */
+export interface WrappedKey {
+  /** An AES key, wrapped for the recipient's wrapping key with RSA-OAEP. */
+  readonly transportKey: Uint8Array;
+  /** PKCS#8, wrapped with the transport key (RFC 5649). */
+  readonly privateKey: Uint8Array;
+}
+
 export interface SignRequest {
   readonly uri: string;
   readonly scheme: SignatureScheme;
@@ -141,9 +157,15 @@ export interface HsmPort {
   /** Permanent and idempotent. */
   removeSealingKey(request: { id: string }): Promise<void>;
 
-  generate(request: { id: string; algorithm: KeyAlgorithm }): Promise<HsmKey>;
-  /** Stores a private key (PKCS#8, DER) as not extractable and returns its URI. The caller verifies that it works. */
-  importKey(request: { id: string; pkcs8: Uint8Array }): Promise<string>;
+  generate(request: { id: string; algorithm: KeyAlgorithm } & KeyOptions): Promise<HsmKey>;
+  /** Stores a private key (PKCS#8, DER) and returns its URI. The caller verifies that it works. */
+  importKey(request: { id: string; pkcs8: Uint8Array } & KeyOptions): Promise<string>;
+  /** Why keys of this type cannot be wrapped for trusted tokens and for those only, or null. Tested with temporary keys. */
+  findWrappingLimit(request: { type: HsmKeyType }): Promise<string | null>;
+  /** Like `wrapSealingKey`. Rejects with `wrong-key-type` if the key is not wrappable. */
+  wrapKey(request: { uri: string; type: HsmKeyType; recipientKey: Uint8Array }): Promise<WrappedKey>;
+  /** Like `importSealingKey`. The key is wrappable in turn. Returns its URI; the caller verifies that it works. */
+  importWrappedKey(request: { id: string; type: HsmKeyType; wrapped: WrappedKey }): Promise<string>;
   /** The URI of the private key with this id, whichever gateway generated it, or null if the token has none. */
   findKey(request: { id: string }): Promise<string | null>;
   /** Like `KeysPort.sign`: `tbs` is the message, or its digest if `prehashed`. An ECDSA signature is DER. */
@@ -158,7 +180,7 @@ export interface HsmPort {
 
 export interface HsmCheck {
   /** `guard` checks that the token exports a sealing key only with the security officer's approval. */
-  readonly use: HsmCapability | 'guard' | 'import-key';
+  readonly use: HsmCapability | 'guard' | 'import-key' | 'wrap-key';
   /** Null if the check passed. */
   readonly problem: string | null;
   /** The check could not run, because one that it depends on has failed. */
@@ -177,6 +199,7 @@ export interface HsmConsolePort {
   wrappingKey(request: Record<never, never>): Promise<Uint8Array>;
   /** SubjectPublicKeyInfo of each RSA key that the security officer has marked as trusted. */
   trustedKeys(request: Record<never, never>): Promise<Uint8Array[]>;
+  findWrappingLimit: HsmPort['findWrappingLimit'];
   /** Tests every use with temporary keys. */
   check(request: Record<never, never>): Promise<HsmCheck[]>;
 }

@@ -2,10 +2,11 @@
  * Forwards HSM operations between gateways: one that cannot reach a key calls another that can.
  *
  * The `peer` process of the receiving gateway calls this port on a dedicated socket. It never uses keys that are sealed
- * in the log, and never forwards to a third gateway.
+ * in the log, and never forwards an operation to a third gateway.
  */
 
 import type { KeyTransport, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
+import type { WrappedKey } from '#node/pki/hsm/port.ts';
 import type { GeneratedHsmKey, KeyAlgorithm } from './port.ts';
 
 interface KeyName {
@@ -14,7 +15,21 @@ interface KeyName {
   readonly part?: string;
 }
 
-/** `do` names the KeysPort method that the operation mirrors. The field is part of the protocol between gateways. */
+/** Offers a key to a token, or with `wrapped` delivers it. `keyId` is its id in the token. */
+export interface ReceiveOperation {
+  readonly do: 'receive';
+  readonly keyId: string;
+  /** SubjectPublicKeyInfo, DER. */
+  readonly publicKey: Uint8Array;
+  readonly wrapped?: WrappedKey;
+}
+
+/** `uri` is null if the token lacks the offered key, and can take it. */
+export interface ReceivedKey {
+  readonly uri: string | null;
+}
+
+/** `do` mostly names the KeysPort method that the operation mirrors. The field is part of the protocol between gateways. */
 export type HsmOperation =
   | (KeyName & {
       readonly do: 'sign';
@@ -31,10 +46,11 @@ export type HsmOperation =
     })
   | (KeyName & { readonly do: 'deriveSharedSecret'; readonly peerPublicKey: Uint8Array })
   /** Returns a GeneratedHsmKey. `keyId` is new. */
-  | { readonly do: 'generate'; readonly keyId: string; readonly algorithm: KeyAlgorithm };
+  | { readonly do: 'generate'; readonly keyId: string; readonly algorithm: KeyAlgorithm }
+  | ReceiveOperation;
 
-/** A signature, key or shared secret, or the new key for `generate`. */
-export type HsmResult = Uint8Array | GeneratedHsmKey;
+/** A signature, key or shared secret, or the answer to `generate` or `receive`. */
+export type HsmResult = Uint8Array | GeneratedHsmKey | ReceivedKey;
 
 export interface ForwardedOperationsPort {
   /**
@@ -58,7 +74,10 @@ export interface ForwardingPort {
 
 /**
  * The total across all gateways. It allows for modules that take two seconds per operation; on a timeout the message is
- * deferred, not lost. Small modules take a minute to generate a key, and giving up would orphan it in the token.
+ * deferred, not lost. Small modules take a minute to generate a key, and giving up would orphan it in the token. An offer
+ * is short, because a new key waits for the answer.
  */
-export const operationTimeoutMs = (operation: HsmOperation): number =>
-  operation.do === 'generate' ? 180_000 : 15_000;
+export function operationTimeoutMs(operation: HsmOperation): number {
+  if (operation.do === 'generate') return 180_000;
+  return operation.do === 'receive' && !operation.wrapped ? 5_000 : 15_000;
+}

@@ -32,3 +32,8 @@ export const transport = z.discriminatedUnion('scheme', [
   z.strictObject({ scheme: z.literal('rsa-pkcs1') }),
   z.strictObject({ scheme: z.literal('rsa-oaep'), hash, mgfHash: hash, label: octets.optional() }),
 ]);
+
+export const wrappedKey = z.strictObject({
+  transportKey: z.instanceof(Uint8Array),
+  privateKey: z.instanceof(Uint8Array),
+});

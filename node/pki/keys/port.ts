@@ -15,7 +15,7 @@
 
 import type { PasswordForm } from '#domain/partners/pdf/password-form.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
-import type { HsmKeyUris, HsmParts } from '#domain/pki/keys/key-record.ts';
+import type { HsmKeyUris, HsmParts, MovedKey } from '#domain/pki/keys/key-record.ts';
 import type { HsmOpenPgpAlgorithm } from '#domain/pki/keys/key-storage-policy.ts';
 import type { RecordedSecret, SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { PrivateKeyOperations, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
@@ -44,12 +44,22 @@ export interface GeneratedHsmKey {
   /** The gateway that can reach the key, and its PKCS#11 URI there. */
   readonly gateway: string;
   readonly uri: string;
+  readonly wrappable?: true;
+  /** The other gateways whose tokens have received it. */
+  readonly copies?: HsmKeyUris;
 }
+
+export const listHsmKeyUris = ({ gateway, uri, copies }: GeneratedHsmKey): HsmKeyUris => ({
+  [gateway]: uri,
+  ...copies,
+});
 
 /** Where the parts of an OpenPGP key are. */
 export interface OpenPgpInHsm {
   readonly resident: HsmKeyUris;
   readonly hsmParts: HsmParts;
+  /** Whether the parts that were just generated are. */
+  readonly wrappable?: true;
 }
 
 export type HsmKeyTestResult =
@@ -121,7 +131,13 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
    * changes until the caller records the result. Errors: `wrong-key-type` if the token rejects the key or cannot use it;
    * `no-such-key` if the secret has been erased.
    */
-  copyToHsm(request: { keyId: string }): Promise<{ gateway: string; uri: string; hsmParts?: HsmParts }>;
+  copyToHsm(request: { keyId: string }): Promise<MovedKey>;
+  /**
+   * Copies a key from this gateway's token to that of `gateway`, unless that has it, and returns its URI there. The
+   * caller records it. Errors: `wrong-key-type` if the key cannot be wrapped or the other token cannot protect it;
+   * `unavailable` if that token is not trusted, or either is unreachable.
+   */
+  replicateHsmKey(request: { keyId: string; gateway: string }): Promise<string>;
   /** Like `generateOpenPgp`, in an HSM. */
   generateOpenPgpInHsm(request: {
     userId: { name: string; address?: string };
@@ -382,6 +398,7 @@ export const KEYS_METHODS: Methods<KeysPort> = {
   generateInHsm: true,
   testHsmKey: true,
   copyToHsm: true,
+  replicateHsmKey: true,
   generateOpenPgpInHsm: true,
   extendOpenPgpInHsm: true,
   hsmKeyUsage: true,

@@ -4,7 +4,8 @@ import {
   HSM_OPENPGP_ALGORITHMS,
   type KeyStoragePolicy,
 } from '#domain/pki/keys/key-storage-policy.ts';
-import { arg, command, option, reason, UsageError } from '../core/command.ts';
+import { arg, command, flag, option, reason, UsageError } from '../core/command.ts';
+import type { Lines } from '../core/output.ts';
 import { list, oneOf } from '../core/values.ts';
 import { fetchHsmKeys } from './master-key.ts';
 
@@ -17,9 +18,14 @@ export const newKeysCommand = command({
       oneOf(HSM_OPENPGP_ALGORITHMS),
       'Algorithm of OpenPGP keys (default: unchanged, or rsa3072)',
     ),
+    replicate: flag(
+      'Copy new and moved keys to the trusted tokens of the other gateways (default: unchanged)',
+    ),
+    noReplicate: flag('Make new and moved keys unexportable'),
     reason,
   },
-  async run({ api, print }, { kinds, openpgpAlgorithm, reason }) {
+  async run({ api, print }, { kinds, openpgpAlgorithm, replicate, noReplicate, reason }) {
+    if (replicate && noReplicate) throw new UsageError('give either --replicate or --no-replicate');
     const unknownKind = kinds.find((name) => name !== 'none' && !HSM_KEY_KINDS.some((kind) => kind === name));
     if (kinds.length === 0 || unknownKind || (kinds.length > 1 && kinds.includes('none')))
       throw new UsageError(
@@ -28,30 +34,40 @@ export const newKeysCommand = command({
     const hasKind = (kind: (typeof HSM_KEY_KINDS)[number]): boolean => kinds.includes(kind);
     if (openpgpAlgorithm && !hasKind('openpgp'))
       throw new UsageError('--openpgp-algorithm needs the kind openpgp');
-    const openpgp = hasKind('openpgp')
-      ? (openpgpAlgorithm ?? (await fetchHsmKeys(api)).residence.openpgp ?? 'rsa3072')
-      : null;
-    const choice = {
+    const needsCurrent = hasKind('openpgp') && !openpgpAlgorithm;
+    const currentAlgorithm = needsCurrent ? (await fetchHsmKeys(api)).residence.openpgp : undefined;
+    const choice = await api.residentKeys.choose.mutate({
       authorities: hasKind('authorities'),
       signing: hasKind('signing'),
       decryption: hasKind('decryption'),
       dkim: hasKind('dkim'),
-      ...(openpgp && { openpgp }),
-    };
-    await api.residentKeys.choose.mutate({ ...choice, openpgp, reason });
+      openpgp: hasKind('openpgp') ? (openpgpAlgorithm ?? currentAlgorithm ?? 'rsa3072') : null,
+      replicate: replicate || noReplicate ? replicate : undefined,
+      reason,
+    });
     print(
       choice,
       formatKeyKinds(choice),
       'Existing keys stay where they are. To move them: sealgate hsm import',
-      (choice.decryption || openpgp !== null) &&
-        'If the token is lost, mail encrypted to its keys can no longer be read: use a second token.',
+      advise(choice),
     );
   },
 });
+
+function advise({ replicate, ...kinds }: KeyStoragePolicy): Lines {
+  if (replicate)
+    return 'A key is copied only to tokens that the security officer has trusted: sealgate hsm trust';
+  return [
+    Object.values(kinds).some(Boolean) &&
+      'The keys cannot leave the token. If each gateway has its own, add --replicate.',
+    (kinds.decryption || kinds.openpgp !== undefined) &&
+      'If the token is lost, mail encrypted to its keys can no longer be read: use a second token.',
+  ];
+}
 
 export function formatKeyKinds(choice: KeyStoragePolicy): string {
   const kinds = HSM_KEY_KINDS.filter((kind) => choice[kind]).map((kind) =>
     kind === 'openpgp' ? `${kind} (${choice.openpgp})` : kind,
   );
-  return `new keys generated in the HSM: ${kinds.join(', ') || 'none'}`;
+  return `new keys generated in the HSM: ${kinds.join(', ') || 'none'}${choice.replicate ? ' (replicated)' : ''}`;
 }

@@ -26,6 +26,7 @@ export const OPERATIONS: Readonly<Record<HsmCheck['use'], readonly [name: string
   ecdh: ['decrypt by ECDH', 'mail to keys on NIST curves in this token cannot be decrypted'],
   'ed25519-sign': ['sign with Ed25519', 'no Ed25519 keys'],
   'import-key': ['import a private key', 'existing keys cannot be moved into this token'],
+  'wrap-key': ['replicate a private key', 'its keys cannot be copied to other tokens with --replicate'],
 };
 
 export const describeMissingMechanisms = (missing: HsmStatus['lacks']): Lines =>

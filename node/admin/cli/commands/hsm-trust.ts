@@ -51,17 +51,21 @@ export const distrustCommand = command({
 async function trustOneKey({ settings, print }: CommandContext, source: string): Promise<boolean> {
   getHsmSettings(settings);
   const key = readPublicKey(source);
-  const isNew = await asSecurityOfficer(
+  const { isNew, wrappingLimit } = await asSecurityOfficer(
     settings,
     `SHA-256 of the key: ${keyFingerprint(key)}`,
     ({ trustKey }, token, pin) => trustKey(token, pin, key),
   );
   print(
-    { trusted: true, isNew },
+    { trusted: true, isNew, wrappingLimit },
     isNew ? 'The token trusts this key.' : 'The token already trusts this key.',
+    formatWrappingLimit(wrappingLimit),
   );
   return true;
 }
+
+const formatWrappingLimit = (limit: string | null): Lines =>
+  limit && `!  It cannot replicate private keys: ${limit}`;
 
 interface Candidate {
   readonly node: string;
@@ -102,20 +106,23 @@ async function trustMembers(context: CommandContext): Promise<boolean> {
     gateway: item.name,
     sha256: keyFingerprint(wrappingKeyOf(item)),
   }));
+  let wrappingLimit: string | null = null;
   if (candidates.length > 0) {
     const comparison = [
       align([['gateway', 'SHA-256 of its wrapping key'], ...trusted.map(Object.values)]),
       'Compare each with what `sealgate hsm setup` or `sealgate hsm status` prints on that gateway.',
       'Enter the PIN only if they match: a trusted token receives your keys.',
     ];
-    await asSecurityOfficer(settings, comparison, ({ trustKey }, token, pin) => {
-      for (const candidate of candidates) trustKey(token, pin, wrappingKeyOf(candidate));
-    });
+    const results = await asSecurityOfficer(settings, comparison, ({ trustKey }, token, pin) =>
+      candidates.map((candidate) => trustKey(token, pin, wrappingKeyOf(candidate))),
+    );
+    wrappingLimit = results.find((result) => result.wrappingLimit !== null)?.wrappingLimit ?? null;
     await awaitMemberTokens(context, (all) => isTrustPublished(all, candidates));
   }
   print(
-    { trusted, problems },
+    { trusted, problems, wrappingLimit },
     trusted.map(({ gateway }) => `The token trusts that of ${gateway}.`),
+    formatWrappingLimit(wrappingLimit),
     problems.map((problem) => `!  ${problem}`),
     trusted.length + problems.length === 0 &&
       'No other gateway has a token of its own, so no trust is needed.',

@@ -72,7 +72,7 @@ export const commands: Commands = {
             r.problem === null || r.notTried ? '' : `${OPERATIONS[r.use][1]} (${r.problem})`,
         }),
       );
-      return rows.every(({ problem }) => problem === null);
+      return rows.every(({ use, problem }) => problem === null || use === 'wrap-key'); // Replication is optional.
     },
   }),
 

@@ -64,6 +64,8 @@ export interface RefusalParams {
   'host.gatewayNotResponding': { gateway: string };
   'host.powerCancelled': { action: string; cause: Cause };
   'host.restartFailed': { process: string; detail: string };
+  'hsm.cannotReplicate': { gateway: string; problem: string };
+  'hsm.cannotReplicateAlgorithm': { problem: string };
   'hsm.erasureStopped': { detail: string };
   'hsm.importStopped': { detail: string };
   'hsm.missingMechanism': { mechanism: string; kind: string; advice: Cause };

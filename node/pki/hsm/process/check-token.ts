@@ -124,5 +124,9 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
       token.remove({ uri }),
     );
   });
+  await check('wrap-key', async () => {
+    const limit = await token.findWrappingLimit({ type: 'rsa' });
+    if (limit !== null) throw new Error(limit);
+  });
   return rows;
 }

@@ -7,7 +7,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { HsmConsolePort, HsmPort, HsmState, HsmStatus } from '#node/pki/hsm/port.ts';
+import type { HsmConsolePort, HsmKeyType, HsmPort, HsmState, HsmStatus } from '#node/pki/hsm/port.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import type { LoginResult, OperationName, ThreadPort, TokenInfo } from '#node/pki/hsm/thread/operations.ts';
 import type { ThreadJob, ThreadResult } from '#node/pki/hsm/thread/session-thread.ts';
@@ -68,6 +68,8 @@ export function createHsmToken(pool: SessionPool, options: TokenOptions): Token 
   let login: Promise<void> | null = null;
   /** In-flight key creations. Two concurrent ones would create duplicates, of which lookups find either. */
   const generating = new Map<string, Promise<unknown>>();
+  /** The test generates keys, which is slow. Only a pass is kept, because a failure may be that of a full token. */
+  const wrappableTypes = new Set<HsmKeyType>();
 
   function setState(next: HsmState, nextReason = ''): void {
     const isUnchanged = next === state && reason !== null;
@@ -235,6 +237,15 @@ export function createHsmToken(pool: SessionPool, options: TokenOptions): Token 
       await createOnce('wrappingKey', {}, GENERATE_TIMEOUT_MS); // For tokens that accept only wrapped keys.
       return createOnce('importKey', request, GENERATE_TIMEOUT_MS);
     },
+    async findWrappingLimit({ type }) {
+      if (wrappableTypes.has(type)) return null;
+      await createOnce('wrappingKey', {}, GENERATE_TIMEOUT_MS); // The test needs it.
+      const limit = await perform('findWrappingLimit', { type }, GENERATE_TIMEOUT_MS);
+      if (limit === null) wrappableTypes.add(type);
+      return limit;
+    },
+    wrapKey: forward('wrapKey'),
+    importWrappedKey: (request) => createOnce('importWrappedKey', request),
     findKey: forward('findKey'),
     sign: forward('sign'),
     async unwrapRsa(request) {

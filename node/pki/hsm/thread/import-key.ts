@@ -8,7 +8,7 @@ import { createCipheriv, createPrivateKey, type KeyObject, publicEncrypt, random
 import pkcs11, { type Mechanism, type Template } from 'pkcs11js';
 import { hsmKeyType } from '#node/pki/hsm/key-types.ts';
 import { keyUri } from '#node/pki/hsm/key-uri.ts';
-import { HsmError } from '#node/pki/hsm/port.ts';
+import { HsmError, type KeyOptions } from '#node/pki/hsm/port.ts';
 import {
   CKK_EC_EDWARDS,
   CKK_EC_MONTGOMERY,
@@ -19,7 +19,7 @@ import {
 import { findKey, isCurveError, KEY_USES, privateKeyAttributes } from './key-pairs.ts';
 import { supportsMechanism } from './mechanisms.ts';
 import { CURVES, ED25519_PARAMETERS, parsePublicKey, X25519_PARAMETERS } from './public-key.ts';
-import { unwrapSecretKey, wrappingKey } from './sealing-keys.ts';
+import { withUnwrappingKey, wrappingKey } from './sealing-keys.ts';
 import { pkcs11ErrorCode, type TokenSession, tryVariants } from './token-session.ts';
 
 /** One way to describe the key to a module. */
@@ -49,10 +49,14 @@ function isRejection(error: unknown): boolean {
   return rv !== null && (isCurveError(error) || REJECTIONS.includes(rv) || isVendorDefined(rv));
 }
 
-export function importKey(session: TokenSession, request: { id: string; pkcs8: Uint8Array }): string {
+export function importKey(
+  session: TokenSession,
+  request: { id: string; pkcs8: Uint8Array } & KeyOptions,
+): string {
   const pkcs8 = Buffer.from(request.pkcs8.buffer, request.pkcs8.byteOffset, request.pkcs8.length);
   try {
-    if (findKey(session, request) === null) createKeyObject(session, Buffer.from(request.id), pkcs8);
+    if (findKey(session, request) === null)
+      createKeyObject(session, privateKeyAttributes(Buffer.from(request.id), request), pkcs8);
   } finally {
     pkcs8.fill(0);
   }
@@ -60,9 +64,8 @@ export function importKey(session: TokenSession, request: { id: string; pkcs8: U
   return keyUri({ token, serial, id: Buffer.from(request.id) });
 }
 
-function createKeyObject(session: TokenSession, id: Buffer, pkcs8: Buffer): void {
+function createKeyObject(session: TokenSession, common: Template, pkcs8: Buffer): void {
   const variants = buildVariants(parsePrivateKey(pkcs8));
-  const common = privateKeyAttributes(id);
   const importPlaintext = ({ typeAttributes, material }: KeyTemplateVariant): void =>
     void session.p11.C_CreateObject(session.handle, [...common, ...typeAttributes, ...material]);
   const importWrapped = ({ typeAttributes }: KeyTemplateVariant): void =>
@@ -159,21 +162,15 @@ function unwrapPrivateKey(session: TokenSession, pkcs8: Buffer, template: Templa
     { key: parsePublicKey(wrappingKey(session)), oaepHash: 'sha1' },
     secret,
   );
-  const oneTimeKey = unwrapSecretKey(session, wrappedSecret, [
-    { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
-    { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_AES },
-    { type: pkcs11.CKA_TOKEN, value: false },
-    { type: pkcs11.CKA_SENSITIVE, value: true },
-    { type: pkcs11.CKA_UNWRAP, value: true },
-  ]);
   try {
-    tryVariants(methods, isRejection, ({ mechanism, cipher, iv }) => {
-      const wrapping = createCipheriv(cipher, secret, iv);
-      const wrapped = Buffer.concat([wrapping.update(pkcs8), wrapping.final()]);
-      return p11.C_UnwrapKey(handle, mechanism, oneTimeKey, wrapped, template);
-    });
+    withUnwrappingKey(session, wrappedSecret, (oneTimeKey) =>
+      tryVariants(methods, isRejection, ({ mechanism, cipher, iv }) => {
+        const wrapping = createCipheriv(cipher, secret, iv);
+        const wrapped = Buffer.concat([wrapping.update(pkcs8), wrapping.final()]);
+        return p11.C_UnwrapKey(handle, mechanism, oneTimeKey, wrapped, template);
+      }),
+    );
   } finally {
     secret.fill(0);
-    p11.C_DestroyObject(handle, oneTimeKey);
   }
 }

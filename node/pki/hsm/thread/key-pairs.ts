@@ -1,7 +1,7 @@
 /** Generates, finds and removes key pairs in the token. */
-import pkcs11, { type Handle, type Template } from 'pkcs11js';
+import pkcs11, { type Handle, type KeyPair, type Template } from 'pkcs11js';
 import { keyUri, parseKeyUri } from '#node/pki/hsm/key-uri.ts';
-import { HsmError, type HsmKey } from '#node/pki/hsm/port.ts';
+import { HsmError, type HsmKey, type KeyOptions } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import {
   CKM_EC_EDWARDS_KEY_PAIR_GEN,
@@ -82,20 +82,22 @@ const ecTemplate = (mechanism: number, parameters: Buffer, privateAttributes: Te
 
 export function generate(
   session: TokenSession,
-  { id: keyId, algorithm }: { id: string; algorithm: KeyAlgorithm },
+  { id: keyId, algorithm, ...options }: { id: string; algorithm: KeyAlgorithm } & KeyOptions,
 ): HsmKey {
   const idBytes = Buffer.from(keyId);
-  const templates = buildTemplates(algorithm);
+  const publicIdentity = keyIdentity(pkcs11.CKO_PUBLIC_KEY, idBytes);
   const privateKey = [PRIVATE_KEY_CLASS, { type: pkcs11.CKA_ID, value: idBytes }];
-  const existing = findCompletePair(session, keyIdentity(pkcs11.CKO_PUBLIC_KEY, idBytes), privateKey);
+  const existing = findCompletePair(session, publicIdentity, privateKey);
   // With two private keys under one id, either might be used to sign.
   if (!existing && findObjects(session, privateKey).length > 0)
     throw new HsmError(
       'wrong-key-type',
       `the token already has a private key ${keyId} without a matching public key`,
     );
+  const publicAttributes = [...publicIdentity, { type: pkcs11.CKA_TOKEN, value: true }];
   const publicKey =
-    existing ?? tryVariants(templates, isCurveError, (template) => generatePair(session, idBytes, template));
+    existing ??
+    generatePair(session, algorithm, publicAttributes, privateKeyAttributes(idBytes, options)).publicKey;
   const { label: token, serial } = session.token;
   return { publicKey: readPublicKey(session, publicKey), uri: keyUri({ token, serial, id: idBytes }) };
 }
@@ -130,28 +132,30 @@ const CURVE_ERRORS = [
 export const isCurveError = (error: unknown): boolean =>
   isTemplateError(error) || CURVE_ERRORS.includes(pkcs11ErrorCode(error) ?? -1);
 
-/** The same for generated and imported keys. */
-export const privateKeyAttributes = (id: Buffer): Template => [
+/** The same for generated and imported keys. A wrappable key can leave the token, but only under a trusted key. */
+export const privateKeyAttributes = (id: Buffer, { wrappable = false }: KeyOptions): Template => [
   ...keyIdentity(pkcs11.CKO_PRIVATE_KEY, id),
   { type: pkcs11.CKA_TOKEN, value: true },
   { type: pkcs11.CKA_PRIVATE, value: true },
   { type: pkcs11.CKA_SENSITIVE, value: true },
-  { type: pkcs11.CKA_EXTRACTABLE, value: false },
+  { type: pkcs11.CKA_EXTRACTABLE, value: wrappable },
+  ...(wrappable ? [{ type: pkcs11.CKA_WRAP_WITH_TRUSTED, value: true }] : []),
 ];
 
-function generatePair({ p11, handle }: TokenSession, id: Buffer, template: KeyTemplate): Handle {
-  const created = p11.C_GenerateKeyPair(
-    handle,
-    { mechanism: template.mechanism },
-    [
-      ...keyIdentity(pkcs11.CKO_PUBLIC_KEY, id),
-      { type: pkcs11.CKA_TOKEN, value: true },
-      { type: pkcs11.CKA_VERIFY, value: true },
-      ...template.publicAttributes,
-    ],
-    [...privateKeyAttributes(id), ...template.privateAttributes],
+export function generatePair(
+  { p11, handle }: TokenSession,
+  algorithm: KeyAlgorithm,
+  publicAttributes: Template,
+  privateAttributes: Template,
+): KeyPair {
+  return tryVariants(buildTemplates(algorithm), isCurveError, (template) =>
+    p11.C_GenerateKeyPair(
+      handle,
+      { mechanism: template.mechanism },
+      [...publicAttributes, { type: pkcs11.CKA_VERIFY, value: true }, ...template.publicAttributes],
+      [...privateAttributes, ...template.privateAttributes],
+    ),
   );
-  return created.publicKey;
 }
 
 function uriToTemplate(uri: string): Template {

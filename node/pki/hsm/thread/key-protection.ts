@@ -18,6 +18,7 @@ import {
 } from './sealing-keys.ts';
 import {
   findObject,
+  isRejected,
   isTemplateError,
   pkcs11ErrorCode,
   readAttributes,
@@ -28,15 +29,6 @@ const LEAK_MESSAGES: Readonly<Record<ProtectionAttribute, string>> = {
   CKA_SENSITIVE: 'the token reveals the key in plaintext',
   CKA_WRAP_WITH_TRUSTED: 'the token wraps the key for any other key, trusted or not',
 };
-
-/** These say nothing about what the token allows. */
-const TRANSIENT_ERRORS: readonly number[] = [
-  pkcs11.CKR_DEVICE_REMOVED,
-  pkcs11.CKR_TOKEN_NOT_PRESENT,
-  pkcs11.CKR_SESSION_HANDLE_INVALID,
-  pkcs11.CKR_SESSION_CLOSED,
-  pkcs11.CKR_USER_NOT_LOGGED_IN,
-];
 
 /** Returns null if the key is protected, otherwise a description of the leak. */
 export function checkKeyProtection(session: TokenSession, { id }: { id: string }): string | null {
@@ -122,16 +114,5 @@ function wrapWithNewKey({ p11, handle }: TokenSession, key: Handle): void {
     p11.C_WrapKey(handle, { mechanism: pkcs11.CKM_AES_KEY_WRAP }, other, key, Buffer.alloc(1024));
   } finally {
     p11.C_DestroyObject(handle, other);
-  }
-}
-
-function isRejected(attempt: () => unknown): boolean {
-  try {
-    attempt();
-    return false;
-  } catch (error) {
-    const rv = pkcs11ErrorCode(error);
-    if (rv === null || TRANSIENT_ERRORS.includes(rv)) throw error;
-    return true;
   }
 }

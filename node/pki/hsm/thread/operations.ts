@@ -21,6 +21,8 @@ import {
 } from './sealing-keys.ts';
 import { sign } from './sign.ts';
 import { isLoggedIn, pkcs11ErrorCode, type TokenSession } from './token-session.ts';
+import { importWrappedKey, wrapKey } from './wrap-key.ts';
+import { findWrappingLimit } from './wrapping-limit.ts';
 
 export type TokenInfo = Pick<HsmStatus, 'token' | 'lacks'>;
 
@@ -47,6 +49,9 @@ export const OPERATIONS = {
   findSealingLimit,
   generate,
   importKey,
+  findWrappingLimit,
+  wrapKey,
+  importWrappedKey,
   findKey,
   sign,
   unwrapRsa,

@@ -218,6 +218,20 @@ export function wrapSealingKey(
   session: TokenSession,
   { id, recipientKey }: { id: string; recipientKey: Uint8Array },
 ): Buffer {
+  const key = findObject(session, sealingKeyTemplate(id), `sealing key ${id}`);
+  try {
+    return wrapForTrustedToken(session, key, recipientKey);
+  } catch (error) {
+    if (pkcs11ErrorCode(error) !== pkcs11.CKR_KEY_UNEXTRACTABLE) throw error;
+    throw new HsmError(
+      'not-supported',
+      'the sealing key cannot leave this token, which rejects CKA_WRAP_WITH_TRUSTED',
+    );
+  }
+}
+
+/** Wraps an AES key for the token whose wrapping key is `recipientKey`. */
+export function wrapForTrustedToken(session: TokenSession, key: Handle, recipientKey: Uint8Array): Buffer {
   const notTrusted = (): HsmError =>
     new HsmError(
       'not-trusted',
@@ -225,16 +239,10 @@ export function wrapSealingKey(
     );
   const wrapping = findTrustedObject(session, recipientKey);
   if (!wrapping) throw notTrusted();
-  const key = findObject(session, sealingKeyTemplate(id), `sealing key ${id}`);
   try {
     return Buffer.from(session.p11.C_WrapKey(session.handle, OAEP, wrapping, key, Buffer.alloc(1024)));
   } catch (error) {
     if (pkcs11ErrorCode(error) === pkcs11.CKR_KEY_NOT_WRAPPABLE) throw notTrusted(); // The token itself refused.
-    if (pkcs11ErrorCode(error) === pkcs11.CKR_KEY_UNEXTRACTABLE)
-      throw new HsmError(
-        'not-supported',
-        'the sealing key cannot leave this token, which rejects CKA_WRAP_WITH_TRUSTED',
-      );
     throw error;
   }
 }
@@ -256,8 +264,24 @@ export function importSealingKey(
   createSealingKey(id, (template) => unwrapSecretKey(session, wrapped, template));
 }
 
+/** Unwraps an AES key into the session, for unwrapping private keys, and destroys it afterwards. */
+export function withUnwrappingKey<T>(session: TokenSession, wrapped: Uint8Array, use: (key: Handle) => T): T {
+  const key = unwrapSecretKey(session, wrapped, [
+    { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
+    { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_AES },
+    { type: pkcs11.CKA_TOKEN, value: false },
+    { type: pkcs11.CKA_SENSITIVE, value: true },
+    { type: pkcs11.CKA_UNWRAP, value: true },
+  ]);
+  try {
+    return use(key);
+  } finally {
+    session.p11.C_DestroyObject(session.handle, key);
+  }
+}
+
 /** Creates a key object from one that was wrapped for this token's wrapping key. */
-export function unwrapSecretKey(session: TokenSession, wrapped: Uint8Array, template: Template): Handle {
+function unwrapSecretKey(session: TokenSession, wrapped: Uint8Array, template: Template): Handle {
   const { p11, handle } = session;
   // There can be several if a public key was deleted, or two gateways generated the pair in one token concurrently.
   const privateKeys = findObjects(session, wrappingKeyTemplate(pkcs11.CKO_PRIVATE_KEY));

@@ -94,6 +94,7 @@ const PERSISTENT_OPERATIONS: readonly ThreadJob['operation'][] = [
   'sealingKeys',
   'generate',
   'importKey',
+  'importWrappedKey',
 ];
 
 const { selector, openLock } = workerData as ThreadData;

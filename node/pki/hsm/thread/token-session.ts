@@ -164,6 +164,31 @@ const TEMPLATE_ERRORS: readonly number[] = [
 export const isTemplateError = (error: unknown): boolean =>
   TEMPLATE_ERRORS.includes(pkcs11ErrorCode(error) ?? -1);
 
+/** These say nothing about what the token allows. */
+const TRANSIENT_ERRORS: readonly number[] = [
+  pkcs11.CKR_DEVICE_REMOVED,
+  pkcs11.CKR_TOKEN_NOT_PRESENT,
+  pkcs11.CKR_SESSION_HANDLE_INVALID,
+  pkcs11.CKR_SESSION_CLOSED,
+  pkcs11.CKR_USER_NOT_LOGGED_IN,
+];
+
+/** Whether the token itself has refused a call. */
+export function isRefusal(error: unknown): boolean {
+  const rv = pkcs11ErrorCode(error);
+  return rv !== null && !TRANSIENT_ERRORS.includes(rv);
+}
+
+export function isRejected(attempt: () => unknown): boolean {
+  try {
+    attempt();
+    return false;
+  } catch (error) {
+    if (!isRefusal(error)) throw error;
+    return true;
+  }
+}
+
 /** Tries each variant in turn while the error satisfies `isRejection`. Throws the last error. */
 export function tryVariants<Variant, Result>(
   variants: readonly Variant[],

@@ -5,12 +5,13 @@
  * If none can, the result is `unavailable` and the caller waits; another key is never substituted. The ciphertext
  * affects neither an operation's route nor its outcome: an invalid one yields random bytes (see `unwrapRsa`).
  */
-import { createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
+import { createPublicKey, type KeyObject } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import type { HsmKeyUris, HsmParts } from '#domain/pki/keys/key-record.ts';
+import type { HsmKeyUris, HsmParts, MovedKey } from '#domain/pki/keys/key-record.ts';
 import { verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
-import type { HsmPort } from '#node/pki/hsm/port.ts';
+import { hsmKeyType, toHsmKeyType } from '#node/pki/hsm/key-types.ts';
+import type { HsmKeyType, HsmPort } from '#node/pki/hsm/port.ts';
 import type { ForwardedOperationsPort, HsmOperation, HsmResult } from '#node/pki/keys/forwarding-port.ts';
 import { type ForwardingPort, operationTimeoutMs } from '#node/pki/keys/forwarding-port.ts';
 import { KEY_NOT_IN_HSM_MESSAGE, KeysError } from '#node/pki/keys/keys-error.ts';
@@ -18,7 +19,10 @@ import type { GeneratedHsmKey, HsmKeyTestResult, HsmKeyUsage, KeyAlgorithm } fro
 import type { Layout } from '#node/platform/config/layout.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { decryptsWithKey, holdsKey, type KeyOperation } from './hsm-proof.ts';
+import { HsmReplication, type ReplicatingHsm } from './hsm-replication.ts';
+import { parseSpki, performLocally, rethrowAsKeysError, testKeyInToken, uriById } from './local-token.ts';
 
 // Forwarding to other gateways goes through the local `peer` process.
 
@@ -74,23 +78,14 @@ export interface HsmOpenPgpRef {
   readonly parts: HsmParts;
 }
 
-type Hsm = Pick<
-  HsmPort,
-  | 'wrappingKey'
-  | 'generate'
-  | 'importKey'
-  | 'remove'
-  | 'findKey'
-  | 'sign'
-  | 'unwrapRsa'
-  | 'deriveSharedSecret'
->;
+type Hsm = ReplicatingHsm & Pick<HsmPort, 'wrappingKey' | 'generate' | 'importKey'>;
 
 export interface HsmKeysDeps {
   /** This gateway's name in key records. */
   readonly node: string;
   /** Null if this gateway has no HSM. */
   readonly hsm: Hsm | null;
+  readonly ledger: Pick<LedgerPort, 'readStream'>;
   /** Forwards to one of these gateways, or to any other if null. Rejects like KeysPort. */
   forward(gateways: readonly string[] | null, operation: HsmOperation): Promise<HsmResult>;
 }
@@ -100,6 +95,8 @@ const UNRECORDED_MS = 10 * MINUTE_MS;
 
 export class HsmKeys {
   readonly #deps: HsmKeysDeps;
+  /** Null if this gateway has no HSM. */
+  readonly #replication: HsmReplication | null;
   readonly #forwarded = { operations: 0, failed: 0 };
   readonly #served = new Map<string, { operations: number; failed: number }>();
   /** Ids of the keys just generated for other gateways. An OpenPGP key signs itself before it is recorded. */
@@ -107,6 +104,7 @@ export class HsmKeys {
 
   constructor(deps: HsmKeysDeps) {
     this.#deps = deps;
+    this.#replication = deps.hsm && new HsmReplication({ ...deps, hsm: deps.hsm });
   }
 
   /** Generates the key in this gateway's HSM, or in another gateway's if it has none or is not among `gateways`. */
@@ -121,18 +119,19 @@ export class HsmKeys {
   }
 
   /** Copies private keys into this gateway's token and uses each there. If one fails, none is left behind. Returns the last one's URI. */
-  async import(
-    keys: readonly { id: string; key: KeyObject; decrypts: boolean }[],
-  ): Promise<{ gateway: string; uri: string }> {
+  async import(keys: readonly { id: string; key: KeyObject; decrypts: boolean }[]): Promise<MovedKey> {
     const { node, hsm } = this.#deps;
     if (!hsm) throw new KeysError('unavailable', 'no HSM is set up on this gateway');
     const added: string[] = [];
     let uri = '';
+    let isWrappable = true;
     try {
       for (const { id, key, decrypts } of keys) {
         // A gateway that shares this token may depend on a key that is already there.
         const found = await hsm.findKey({ id }).catch(rethrowAsKeysError);
-        uri = found ?? (await importIntoToken(hsm, id, key));
+        const wrappable = await this.#shouldBeWrappable(hsmKeyType(key));
+        isWrappable &&= wrappable;
+        uri = found ?? (await importIntoToken(hsm, id, key, wrappable));
         if (found === null) added.push(uri);
         const tested = { keyId: id, publicKey: createPublicKey(key) };
         const perform = (operation: KeyOperation) => performLocally(hsm, uri, operation);
@@ -142,7 +141,7 @@ export class HsmKeys {
             'the token accepts the key but returns incorrect results with it',
           );
       }
-      return { gateway: node, uri };
+      return isWrappable ? { gateway: node, uri, wrappable: true } : { gateway: node, uri };
     } catch (error) {
       for (const uri of added) await hsm.remove({ uri }).catch(() => {}); // A retry finds what remains.
       throw error;
@@ -176,6 +175,18 @@ export class HsmKeys {
       if (!found || found.kind === 'missing') throw error;
       return verifyResult(key, operation, await performLocally(hsm, uriById(part ?? keyId), operation));
     }
+  }
+
+  /** Whether new RSA keys reach the other tokens, but those of this type would not. */
+  async replicatesOnlyAsRsa(type: HsmKeyType): Promise<boolean> {
+    return (await this.#shouldBeWrappable('rsa')) && !(await this.#shouldBeWrappable(type));
+  }
+
+  /** See `KeysPort.replicateHsmKey`. `keys` are the key itself, or the parts of an OpenPGP key. */
+  async replicate(gateway: string, keys: readonly HsmKeyRef[]): Promise<string> {
+    if (!this.#replication) throw new KeysError('unavailable', 'no HSM is set up on this gateway');
+    const tokenKeys = keys.map(({ keyId, part, publicKey }) => ({ id: part ?? keyId, publicKey }));
+    return this.#replication.sendTo(gateway, tokenKeys);
   }
 
   /** See `KeysPort.testHsmKey`. */
@@ -216,7 +227,8 @@ export class HsmKeys {
     findLocation: (keyId: string) => Promise<HsmLocation>,
   ): Promise<HsmResult> {
     const { node, hsm } = this.#deps;
-    if (!hsm) throw new KeysError('no-such-key', `${node} has no HSM`);
+    if (!hsm || !this.#replication) throw new KeysError('no-such-key', `${node} has no HSM`);
+    if (operation.do === 'receive') return this.#replication.receive(operation);
     const { keyId } = operation;
     if (operation.do === 'generate') {
       const isNew = (await hsm.findKey({ id: keyId }).catch(rethrowAsKeysError)) === null;
@@ -236,8 +248,19 @@ export class HsmKeys {
   }
 
   async #generateLocally(hsm: Hsm, keyId: string, algorithm: KeyAlgorithm): Promise<GeneratedHsmKey> {
-    const { publicKey, uri } = await hsm.generate({ id: keyId, algorithm }).catch(rethrowAsKeysError);
-    return { keyId, publicKey, gateway: this.#deps.node, uri };
+    const wrappable = await this.#shouldBeWrappable(toHsmKeyType(algorithm.type));
+    const { publicKey, uri } = await hsm
+      .generate({ id: keyId, algorithm, wrappable })
+      .catch(rethrowAsKeysError);
+    const created = { keyId, publicKey, gateway: this.#deps.node, uri };
+    if (!wrappable || !this.#replication) return created;
+    const copies = await this.#replication.sendToAll({ id: keyId, publicKey: parseSpki(publicKey) });
+    return { ...created, wrappable, copies };
+  }
+
+  async #shouldBeWrappable(type: HsmKeyType | null): Promise<boolean> {
+    if (!type || !this.#replication) return false;
+    return this.#replication.shouldBeWrappable(type);
   }
 
   #forward(gateways: readonly string[] | null, operation: HsmOperation): Promise<HsmResult> {
@@ -259,8 +282,7 @@ async function countOperation<T>(
 }
 
 export function createHsmKeyRef(keyId: string, publicKey: Uint8Array, uriByGateway: HsmKeyUris): HsmKeyRef {
-  const key = createPublicKey({ key: Buffer.from(publicKey), format: 'der', type: 'spki' });
-  return { form: 'hsm', keyId, publicKey: key, uriByGateway };
+  return { form: 'hsm', keyId, publicKey: parseSpki(publicKey), uriByGateway };
 }
 
 const unreachableMessage = (keyId: string, hsm: Hsm | null): string =>
@@ -268,27 +290,12 @@ const unreachableMessage = (keyId: string, hsm: Hsm | null): string =>
     ? `key ${keyId} was made in an HSM, and ${KEY_NOT_IN_HSM_MESSAGE}`
     : `key ${keyId} is in an HSM, and no HSM is set up on this gateway`;
 
-const uriById = (id: string): string => `pkcs11:id=${id};type=private`;
-
-async function importIntoToken(hsm: Hsm, id: string, key: KeyObject): Promise<string> {
+async function importIntoToken(hsm: Hsm, id: string, key: KeyObject, wrappable: boolean): Promise<string> {
   const pkcs8 = key.export({ type: 'pkcs8', format: 'der' });
   return hsm
-    .importKey({ id, pkcs8 })
+    .importKey({ id, pkcs8, wrappable })
     .catch(rethrowAsKeysError)
     .finally(() => pkcs8.fill(0));
-}
-
-async function testKeyInToken(hsm: Hsm, key: HsmKeyRef): Promise<HsmKeyTestResult> {
-  const uri = await hsm.findKey({ id: key.part ?? key.keyId }).catch(rethrowAsKeysError);
-  if (uri === null) return { kind: 'missing' };
-  try {
-    return (await holdsKey(key, (operation) => performLocally(hsm, uri, operation)))
-      ? { kind: 'verified', uri }
-      : { kind: 'missing' };
-  } catch (error) {
-    if ((error as KeysError).code === 'wrong-key-type') return { kind: 'unverified' };
-    throw error;
-  }
 }
 
 /** Verifies signatures, because a module may hold a different key under this name, for example after a restore. */
@@ -308,41 +315,3 @@ function verifyResult(
 
 export const wrongKeyError = (keyId: string): KeysError =>
   new KeysError('unavailable', `the HSM signed with a key other than ${keyId}`);
-
-async function performLocally(hsm: Hsm, uri: string, operation: KeyOperation): Promise<Uint8Array> {
-  switch (operation.do) {
-    case 'sign': {
-      const { scheme, tbs, prehashed } = operation;
-      return hsm.sign({ uri, scheme, tbs, ...(prehashed && { prehashed }) }).catch(rethrowAsKeysError);
-    }
-    case 'unwrapRsa': {
-      const { do: _, keyId: __, part: ___, ...request } = operation;
-      const random = randomBytes(operation.lengthBytes);
-      return hsm.unwrapRsa({ uri, ...request }).catch((error: Error & { code?: string }) => {
-        // A module's verdict on a ciphertext must not leak.
-        if (error.code === 'malformed') return random;
-        return rethrowAsKeysError(error);
-      });
-    }
-    case 'deriveSharedSecret':
-      return hsm
-        .deriveSharedSecret({ uri, peerPublicKey: operation.peerPublicKey })
-        .catch(rethrowAsKeysError);
-  }
-}
-
-/**
- * A module that lacks a key the log says it has is the wrong one or was wiped. Treat it as unavailable until the right
- * one is installed.
- */
-function rethrowAsKeysError({ code, message }: Error & { readonly code?: string }): never {
-  switch (code) {
-    case 'malformed':
-    case 'wrong-key-type':
-      throw new KeysError(code, message);
-    case 'not-supported':
-      throw new KeysError('wrong-key-type', message);
-    default:
-      throw new KeysError('unavailable', `the HSM cannot be used: ${message}`);
-  }
-}

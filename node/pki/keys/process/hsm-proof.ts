@@ -11,7 +11,7 @@ import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.t
 import { verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import type { HsmOperation } from '#node/pki/keys/forwarding-port.ts';
 
-export type KeyOperation = Exclude<HsmOperation, { do: 'generate' }>;
+export type KeyOperation = Exclude<HsmOperation, { do: 'generate' | 'receive' }>;
 type Perform = (operation: KeyOperation) => Promise<Uint8Array>;
 
 interface TestedKey {

@@ -31,3 +31,4 @@ export const extendOpenPgpInHsm = lazy(
 export const importOpenPgpIntoHsm = lazy(
   async () => (await import('./openpgp-into-hsm.ts')).importOpenPgpIntoHsm,
 );
+export const listHsmKeyParts = lazy(async () => (await import('./openpgp-in-hsm.ts')).listHsmKeyParts);

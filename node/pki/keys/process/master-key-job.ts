@@ -17,6 +17,7 @@ import {
   type KeyMove,
   type KeyStoreState,
   keyStoreDecider,
+  listRecipientTokens,
   secretsVersion,
 } from '#domain/cluster/master-key-store.ts';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -163,10 +164,8 @@ export class MasterKeyJob {
   async #distribute(state: KeyStoreState): Promise<void> {
     const { node, ledger, clusterKey, log } = this.#ports;
     const { holders } = await this.#loadGateways(state);
-    const own = state.tokens.find((published) => published.node === node);
-    if (!own) return;
-    const sharing = state.tokens.filter((published) => published !== own && isSameToken(own, published));
-    const allowed = [...own.trusts, ...sharing.map((published) => published.node)];
+    const gateways = holders.map((holder) => holder.node);
+    const allowed = listRecipientTokens(state, node, gateways).map((token) => token.node);
     for (const holder of holders.filter((item) => allowed.includes(item.node))) {
       const name = clusterKeyName(holder.node);
       const isRequested = (await ledger.vault.get(keyRequestName(holder.node))) !== null;

@@ -20,7 +20,7 @@ import {
 } from '#node/formats/crypto/openpgp/signature-packet.ts';
 import { encodeSeconds, SUBPACKET, subpacket } from '#node/formats/crypto/openpgp/subpackets.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { KeyAlgorithm, KeysPort } from '#node/pki/keys/port.ts';
+import { type KeyAlgorithm, type KeysPort, listHsmKeyUris, type OpenPgpInHsm } from '#node/pki/keys/port.ts';
 import { createHsmKeyRef, type HsmKeyRef, type HsmKeys, type HsmOpenPgpRef } from './hsm-keys.ts';
 import { decryptsWithKey } from './hsm-proof.ts';
 import { listHsmKeyParts, signWithHsmPart } from './openpgp-in-hsm.ts';
@@ -65,6 +65,8 @@ interface PrimaryKey {
   readonly body: Uint8Array;
 }
 
+type NewPart = HsmKeyRef & Pick<OpenPgpInHsm, 'wrappable'>;
+
 type Result<Method extends 'generateOpenPgpInHsm' | 'extendOpenPgpInHsm'> = ReturnType<KeysPort[Method]>;
 
 export async function generateOpenPgpInHsm(
@@ -92,9 +94,15 @@ export async function generateOpenPgpInHsm(
   const publicKey = Buffer.concat([packet(TAG.publicKey, body), packet(TAG.userId, userId), binding]);
   const fingerprint = computeFingerprint(body);
   const hsmParts = { [fingerprint]: id };
-  if (request.certifiesOnly) return { publicKey, fingerprint, hsmParts, resident: ref.uriByGateway };
+  const { uriByGateway: resident, wrappable } = ref;
+  if (request.certifiesOnly) return { publicKey, fingerprint, hsmParts, resident, wrappable };
   const { subkey, ...location } = await addSubkey(hsmKeys, primary, hsmParts, keyId);
-  return { publicKey: Buffer.concat([publicKey, subkey]), fingerprint, ...location };
+  return {
+    publicKey: Buffer.concat([publicKey, subkey]),
+    fingerprint,
+    ...location,
+    wrappable: wrappable && location.wrappable,
+  };
 }
 
 /** Rejects with `no-such-key` if the primary key, which is needed to bind a subkey, is not in the HSM. */
@@ -134,8 +142,10 @@ async function addSubkey(
   keyId: string,
 ): Result<'extendOpenPgpInHsm'> {
   const { curve = '', bits = 0 } = primary.packet.getAlgorithmInfo();
-  const algorithm = SUBKEYS[curve] ?? (bits > RSA_3072.bits ? PRIMARY_KEYS.rsa4096 : RSA_3072);
-  const generate = async (id: string, algorithm: KeyAlgorithm): Promise<HsmKeyRef> => {
+  const usual = SUBKEYS[curve] ?? (bits > RSA_3072.bits ? PRIMARY_KEYS.rsa4096 : RSA_3072);
+  const algorithm =
+    usual.type === 'x25519' && (await hsmKeys.replicatesOnlyAsRsa(usual.type)) ? RSA_3072 : usual;
+  const generate = async (id: string, algorithm: KeyAlgorithm): Promise<NewPart> => {
     const ref = await generatePart(hsmKeys, id, algorithm, Object.keys(primary.ref.uriByGateway));
     if (await decryptsWithKey(ref, (operation) => hsmKeys.perform(ref, operation))) return ref;
     throw new KeysError('wrong-key-type', 'the token does not decrypt with the new subkey');
@@ -153,7 +163,13 @@ async function addSubkey(
   return {
     subkey: Buffer.concat([packet(TAG.publicSubkey, body), binding]),
     hsmParts: { ...parts, [computeFingerprint(body)]: ref.part! },
-    resident: ref.uriByGateway,
+    // A gateway has the key only if it has the other parts too.
+    resident: Object.fromEntries(
+      Object.entries(ref.uriByGateway).filter(([gateway]) =>
+        Object.hasOwn(primary.ref.uriByGateway, gateway),
+      ),
+    ),
+    wrappable: ref.wrappable,
   };
 }
 
@@ -162,9 +178,10 @@ async function generatePart(
   id: string,
   algorithm: KeyAlgorithm,
   gateways: readonly string[] | null,
-): Promise<HsmKeyRef> {
-  const { publicKey, gateway, uri } = await hsmKeys.generate(id, algorithm, gateways);
-  return { ...createHsmKeyRef(id, publicKey, { [gateway]: uri }), part: id };
+): Promise<NewPart> {
+  const created = await hsmKeys.generate(id, algorithm, gateways);
+  const ref = createHsmKeyRef(id, created.publicKey, listHsmKeyUris(created));
+  return { ...ref, part: id, wrappable: created.wrappable };
 }
 
 /** The primary key may have been created on a clock that is ahead. */

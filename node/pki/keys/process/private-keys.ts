@@ -7,7 +7,13 @@
 
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { GeneratedKey, GeneratedOpenPgpKey, KeysPort, SecretEventRef } from '#node/pki/keys/port.ts';
+import {
+  type GeneratedKey,
+  type GeneratedOpenPgpKey,
+  type KeysPort,
+  listHsmKeyUris,
+  type SecretEventRef,
+} from '#node/pki/keys/port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
 import { exportRawPublicKey } from '#node/storage/spool/sealed-box.ts';
 import type { ClusterKey } from './cluster-key.ts';
@@ -27,6 +33,7 @@ import {
   generateOpenPgpKeyPair,
   importOpenPgpIntoHsm,
   importOpenPgpKey,
+  listHsmKeyParts,
   signInHsm,
   testOpenPgpInHsm,
   toSigningKeyObject,
@@ -106,7 +113,7 @@ export function createKeysService(deps: KeysDeps): KeysPort {
       const keyId = keyIdFromEventRef(eventRef);
       await keys.assertUnused(keyId);
       const created = await hsmKeys.generate(keyId, algorithm);
-      keys.cacheHsmKey(createHsmKeyRef(keyId, created.publicKey, { [created.gateway]: created.uri }));
+      keys.cacheHsmKey(createHsmKeyRef(keyId, created.publicKey, listHsmKeyUris(created)));
       return created;
     },
     async testHsmKey({ keyId }) {
@@ -119,6 +126,14 @@ export function createKeysService(deps: KeysDeps): KeysPort {
       await vaultKeys.enableSeparateDataKeys();
       if (softwareKey.form === 'openpgp') return importOpenPgpIntoHsm(hsmKeys, keyId, softwareKey.key);
       return hsmKeys.import([{ id: keyId, key: softwareKey.key, decrypts }]);
+    },
+    async replicateHsmKey({ keyId, gateway }) {
+      const key = await keys.findHsmKey(keyId);
+      if (!key) throw new KeysError('no-such-key', `key ${keyId} is not stored in an HSM`);
+      return hsmKeys.replicate(
+        gateway,
+        key.form === 'hsm' ? [key] : [...(await listHsmKeyParts(key)).values()],
+      );
     },
     async generateOpenPgpInHsm(request) {
       const keyId = keyIdFromEventRef(request.eventRef);

@@ -8,7 +8,7 @@ import { HSM_OPENPGP_ALGORITHMS } from '#domain/pki/keys/key-storage-policy.ts';
 import { SIGN_IN_METHODS } from '#domain/policy/sign-in-methods.ts';
 import { KEYS_MAX } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
 import type { ForwardedOperationsPort } from '#node/pki/keys/forwarding-port.ts';
-import { algorithm, hash, scheme, transport } from '#node/pki/keys/operation-schemas.ts';
+import { algorithm, hash, scheme, transport, wrappedKey } from '#node/pki/keys/operation-schemas.ts';
 import { type KeysPort, TOKEN_PURPOSES } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort, WebKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { RequestSchemas } from '#node/platform/ipc/validated-calls.ts';
@@ -83,6 +83,7 @@ export const REQUESTS: RequestSchemas<KeysPort> = {
   testHsmKey: z.strictObject({ keyId }),
   hsmKeyUsage: z.strictObject({}),
   copyToHsm: z.strictObject({ keyId }),
+  replicateHsmKey: z.strictObject({ keyId, gateway: nodeId }),
   generateOpenPgp: z.strictObject({
     ...newOpenPgpKey,
     algorithm: z.enum(['curve25519', 'rsa3072', 'rsa4096']),
@@ -240,6 +241,7 @@ export const GATEWAY_REQUESTS: RequestSchemas<ForwardedOperationsPort> = {
       z.strictObject({ do: z.literal('unwrapRsa'), ...unwrapRsa, part }),
       z.strictObject({ do: z.literal('deriveSharedSecret'), ...deriveSharedSecret, part }),
       z.strictObject({ do: z.literal('generate'), keyId, algorithm }),
+      z.strictObject({ do: z.literal('receive'), keyId, publicKey: octets, wrapped: wrappedKey.optional() }),
     ]),
   }),
 };

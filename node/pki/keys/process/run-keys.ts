@@ -83,7 +83,7 @@ export async function runKeys(
   const mailboxes = new PdfMailboxes(passwords, vaultKeys, webmail);
   const keyCache = new KeyCache(ledger, vaultKeys);
   const forwarder = createForwardingClient(layout);
-  const hsmKeys = new HsmKeys({ node, hsm, forward: forwarder.forward });
+  const hsmKeys = new HsmKeys({ node, hsm, ledger, forward: forwarder.forward });
   const loadSecrets = async (keyVersion: number): Promise<void> => {
     await clusterSecrets.refresh(keyVersion);
     clusterSecrets.publish(layout);

@@ -1,5 +1,6 @@
 /** Records which new keys are generated in an HSM, after checking that the tokens can do what the choice needs. */
 import { existsSync } from 'node:fs';
+import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/master-key-store.ts';
 import { ALL_DOMAINS } from '#domain/pki/certificates/certificate-profile.ts';
 import {
   type HsmOpenPgpAlgorithm,
@@ -15,7 +16,8 @@ import { readKeyStoragePolicy } from '#node/pki/ca/generate-key.ts';
 import { DECRYPTION_USES, SIGNING_USES } from '#node/pki/hsm/key-types.ts';
 import type { HsmCapability, HsmStatus } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import { readTokenStatus } from './own-token.ts';
+import { loadState } from '#node/storage/ledger/execute.ts';
+import { findWrappingLimit, readTokenStatus } from './own-token.ts';
 
 /** An omitted field is unchanged. */
 export interface StorageChoiceRequest extends Omit<KeyStoragePolicy, 'openpgp' | 'replicate'> {
@@ -64,12 +66,12 @@ export function describeMissingCapability(
   return null;
 }
 
-/** Existing keys are not moved. */
+/** Existing keys are not moved. Returns the recorded choice. */
 export async function setStoragePolicy(
   deps: ServiceDeps,
   request: StorageChoiceRequest,
   actor: Actor,
-): Promise<void> {
+): Promise<KeyStoragePolicy> {
   const current = await readKeyStoragePolicy(deps);
   const {
     authorities,
@@ -87,7 +89,9 @@ export async function setStoragePolicy(
     throw new AdminRefusal('not-allowed', 'hsm.notConfigured');
   const missing = usesHsm && hasHsm ? await findMissingCapability(deps, storageChoice) : null;
   if (missing !== null) throw new AdminRefusal('not-allowed', missing);
+  if (replicate && (usesHsm || !current.replicate)) await assertReplicable(deps, storageChoice);
   await recordSetting(deps, keyStorageSetting, storageChoice, actor);
+  return storageChoice;
 }
 
 /** A token that does not respond is assumed to lack nothing. */
@@ -97,13 +101,38 @@ async function findMissingCapability(
 ): Promise<RefusalText | null> {
   const status = await readTokenStatus(deps);
   if (!status || status.lacks.length === 0) return null;
+  return describeMissingCapability(status.lacks, storageChoice, await listAlgorithmsInUse(deps));
+}
+
+async function listAlgorithmsInUse(deps: ServiceDeps): Promise<AlgorithmsInUse> {
   const ca = toCaSettings(deps.settings);
   const users: KeyAlgorithm['type'][] = [];
   const domains = [...deps.models.users.domains()].map(({ domain }) => domain);
   for (const domain of domains.length > 0 ? domains : [ALL_DOMAINS])
     users.push((await resolveProfile(deps, ca, domain, { certificatesPerPerson: 'two' })).algorithm.type);
-  return describeMissingCapability(status.lacks, storageChoice, {
-    cas: [ca.issuingKey.type, ca.serversKey.type],
-    users,
-  });
+  return { cas: [ca.issuingKey.type, ca.serversKey.type], users };
+}
+
+/** Refuses unless this gateway's token has passed the test, and no other member has published a limit. */
+async function assertReplicable(deps: ServiceDeps, storageChoice: KeyStoragePolicy): Promise<void> {
+  const { cas, users } = await listAlgorithmsInUse(deps);
+  const { authorities, signing, decryption, openpgp } = storageChoice;
+  const used = [...(authorities ? cas : []), ...(signing || decryption ? users : [])];
+  const needsNistCurves = used.includes('ec') || openpgp?.startsWith('nistp');
+  const problem =
+    (await findWrappingLimit(deps, 'rsa')) ?? (needsNistCurves ? await findWrappingLimit(deps, 'ec') : null);
+  if (problem !== null)
+    throw new AdminRefusal('not-allowed', 'hsm.cannotReplicate', { gateway: deps.settings.node, problem });
+  const curveProblem = openpgp === 'curve25519' ? await findWrappingLimit(deps, 'ed25519') : null;
+  if (curveProblem !== null)
+    throw new AdminRefusal('not-allowed', 'hsm.cannotReplicateAlgorithm', { problem: curveProblem });
+  const { tokens } = await loadState(deps.ledger, keyStoreDecider, KEY_STORE_STREAM);
+  for (const { node, name } of deps.models.gateways.members) {
+    const lacks = tokens.find((token) => token.node === node)?.lacks;
+    if (lacks)
+      throw new AdminRefusal('not-allowed', 'hsm.cannotReplicate', {
+        gateway: name,
+        problem: `the token lacks ${lacks.mechanism}`,
+      });
+  }
 }

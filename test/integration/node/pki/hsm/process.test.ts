@@ -144,7 +144,7 @@ describe('the hsm process', () => {
         gatewayB.command(['unlock'], `${gatewayB.made.pin}\n`),
         expectSuccess(cli('--config', gatewayA.config)('hsm', 'check')),
       ]);
-      assert.equal(check.match(/ works /g)?.length, 10, check);
+      assert.equal(check.match(/ works /g)?.length, 11, check);
       assert.match(unlocked, /two \(serial number [0-9a-f]+\): ready/);
 
       const recipientKey = await second.wrappingKey({});

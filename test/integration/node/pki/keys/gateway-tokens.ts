@@ -17,6 +17,9 @@ export interface GatewayToken {
    * separate process.
    */
   trust(publicKey: Uint8Array): void;
+  distrust(publicKey: Uint8Array): void;
+  /** Runs a script that has the user's login, as `session`, and returns its output. */
+  asUser(script: string): string;
 }
 
 export function gatewayTokens<Label extends string>(
@@ -25,7 +28,7 @@ export function gatewayTokens<Label extends string>(
   const soft = softHsm();
   const pools: { stop(): Promise<void> }[] = [];
   const made = labels.map((label): [Label, GatewayToken] => {
-    const { settings, soPin } = soft.makeToken(label);
+    const { settings, pin, soPin } = soft.makeToken(label);
     const pool = createSessionPool(settings, SESSIONS);
     pools.push(pool);
     const rejectedPins = createRejectedPinStore(join(soft.folder, `${label}.refused`));
@@ -37,11 +40,19 @@ export function gatewayTokens<Label extends string>(
       sessionsMax: SESSIONS,
       log,
     });
-    const trust = (publicKey: Uint8Array): void => {
-      const given = [settings.module, label, soPin, Buffer.from(publicKey).toString('base64')];
-      execFileSync(process.execPath, ['--input-type=module', '-e', TRUST, ...given], { env: process.env });
-    };
-    return [label, { hsm, trust }];
+    const run = (script: string, ...given: string[]): string =>
+      execFileSync(
+        process.execPath,
+        ['--input-type=module', '-e', script, settings.module, label, ...given],
+        {
+          env: process.env,
+          encoding: 'utf8',
+        },
+      );
+    const asOfficer = (action: string) => (publicKey: Uint8Array) =>
+      void run(OFFICER, soPin, action, Buffer.from(publicKey).toString('base64'));
+    const asUser = (script: string): string => run(`${USER}\n${script}\np11.C_Finalize();`, pin);
+    return [label, { hsm, trust: asOfficer('trust'), distrust: asOfficer('distrust'), asUser }];
   });
   return {
     of: Object.fromEntries(made) as Record<Label, GatewayToken>,
@@ -54,8 +65,20 @@ export function gatewayTokens<Label extends string>(
   };
 }
 
-const TRUST = `
-  import { trustKey } from '#node/pki/hsm/thread/trust-key.ts';
-  const [module, token, soPin, key] = process.argv.slice(1);
-  trustKey({ module, token }, soPin, Buffer.from(key, 'base64'));
+const OFFICER = `
+  import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
+  import { distrustKey, trustKey } from '#node/pki/hsm/thread/trust-key.ts';
+  const [module, token, soPin, action, encoded] = process.argv.slice(1);
+  const key = Buffer.from(encoded, 'base64');
+  if (action === 'trust') trustKey({ module, token }, soPin, key);
+  else distrustKey({ module, token }, soPin, keyFingerprint(key));
+`;
+
+const USER = `
+  import pkcs11 from 'pkcs11js';
+  import { findObjects, loadModule, openSession } from '#node/pki/hsm/thread/token-session.ts';
+  const [module, token, pin] = process.argv.slice(1);
+  const session = openSession(loadModule(module), { module, token });
+  const { p11, handle } = session;
+  p11.C_Login(handle, pkcs11.CKU_USER, pin);
 `;

@@ -42,6 +42,22 @@ after(async () => {
 
 const publishToken = (ledger: MemoryLedger) => new OwnToken({ node, ledger, hsm }).publish();
 
+describe('a token that cannot restrict the wrapping of private keys', () => {
+  const FAULTS = [
+    ['ignores', 'CKA_WRAP_WITH_TRUSTED', /ignores CKA_WRAP_WITH_TRUSTED/],
+    ['rejects', 'CKA_WRAP_WITH_TRUSTED', /rejects CKA_WRAP_WITH_TRUSTED/],
+    ['ignores', 'CKA_MODIFIABLE', /ignores CKA_MODIFIABLE/],
+    ['ignores', 'CKA_COPYABLE', /ignores CKA_COPYABLE/],
+    ['rejects', 'CKA_ALLOWED_MECHANISMS', /cannot wrap NIST curve keys \(CKR_ATTRIBUTE_TYPE_INVALID/],
+    ['wrap', 'CKR_KEY_NOT_WRAPPABLE', /cannot wrap NIST curve keys \(CKR_KEY_NOT_WRAPPABLE/],
+  ];
+  for (const [fault, constant, limit] of FAULTS)
+    it(`names the cause: ${fault} ${constant}`, async () => {
+      faulty.be(`${fault} ${pkcs11[constant]}`);
+      assert.match((await hsm.findWrappingLimit({ type: 'ec' })) ?? 'no limit', limit);
+    });
+});
+
 describe("a token that ignores a key's protection attributes", () => {
   const IGNORES = `ignores ${pkcs11.CKA_WRAP_WITH_TRUSTED}`;
   const begin = (ledger: MemoryLedger) => {

@@ -1,0 +1,290 @@
+/**
+ * Private keys that travel from token to token. The tokens are SoftHSM; the gateways' link and their log are in memory.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { generateKeyPairSync, randomUUID } from 'node:crypto';
+import { after, before, describe, it } from 'node:test';
+import pino from 'pino';
+import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
+import { keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
+import { createKeyReplicator } from '#node/admin/features/pki/hsm-keys/replicate-keys.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import { listHsmKeyUris } from '#node/pki/keys/port.ts';
+import { createHsmKeyRef, HsmKeys } from '#node/pki/keys/process/hsm-keys.ts';
+import { decryptsWithKey, holdsKey } from '#node/pki/keys/process/hsm-proof.ts';
+import { OwnToken } from '#node/pki/keys/process/master-key-job.ts';
+import { listHsmKeyParts, testOpenPgpInHsm } from '#node/pki/keys/process/openpgp-in-hsm.ts';
+import { extendOpenPgpInHsm, generateOpenPgpInHsm } from '#node/pki/keys/process/openpgp-into-hsm.ts';
+import { GATEWAY_REQUESTS } from '#node/pki/keys/process/requests.ts';
+import { execute, loadState } from '#node/storage/ledger/execute.ts';
+import { keyEventRef, memoryLedger } from '#test/support/node/pki/keys/running-keys.ts';
+import { gatewayTokens } from './gateway-tokens.ts';
+
+const ONE = 'gateway-1';
+const TWO = 'gateway-2';
+const THREE = 'gateway-3';
+const NAMES = [ONE, TWO, THREE];
+const P256 = { type: 'ec', curve: 'P-256' };
+const tokens = gatewayTokens(...NAMES);
+after(() => tokens.remove());
+
+const ledger = memoryLedger();
+const meta = () => ({ requestId: randomUUID(), actor: 'operator/admin', reason: 'a test', atMs: 1 });
+const down = new Set();
+/** What has crossed the link. */
+const sent = [];
+
+const gateways = Object.fromEntries(
+  NAMES.map((node) => {
+    async function forward([gateway], operation) {
+      sent.push({ to: gateway, operation: structuredClone(operation) });
+      if (down.has(gateway)) throw new KeysError('unavailable', `${gateway} is down`);
+      const request = GATEWAY_REQUESTS.performForGateway.parse({ gateway: node, operation });
+      return gateways[gateway].createForwardedOperationsPort(assert.fail).performForGateway(request);
+    }
+    return [node, new HsmKeys({ node, hsm: tokens.of[node].hsm, ledger, forward })];
+  }),
+);
+
+async function publishTokens() {
+  for (const node of NAMES) await new OwnToken({ node, ledger, hsm: tokens.of[node].hsm }).publish();
+}
+
+async function trust(on, of) {
+  tokens.of[on].trust(await tokens.of[of].hsm.wrappingKey({}));
+  await publishTokens();
+}
+
+function choose(replicate) {
+  const value = { ...keyStorageSetting.initialState, signing: true, ...(replicate && { replicate }) };
+  return execute(ledger, keyStorageSetting, keyStorageSetting.stream, { value, at: 1 }, meta());
+}
+
+const recorded = [];
+
+async function generate(node, algorithm = P256) {
+  const created = await gateways[node].generate(randomUUID(), algorithm);
+  const { keyId, publicKey, wrappable } = created;
+  const resident = listHsmKeyUris(created);
+  const owner = { kind: 'person', address: 'anna@example.org' };
+  const facts = { keyId, technology: 'smime', usage: 'both', owner, resident, wrappable };
+  const command = { type: 'RecordGeneratedKey', ...facts, publicKey: toBase64Url(publicKey), at: 1 };
+  await execute(ledger, keyRecordDecider, keyStream(keyId), command, meta());
+  const key = { ...createHsmKeyRef(keyId, publicKey, resident), wrappable };
+  recorded.push(key);
+  return key;
+}
+
+const holders = async ({ keyId }) =>
+  Object.keys((await loadState(ledger, keyRecordDecider, keyStream(keyId))).facts.resident);
+
+/** Uses the key in that gateway's own token. */
+async function worksOn(node, key) {
+  const { kind, uri } = await gateways[node].test(key);
+  const perform = (operation) => gateways[node].perform({ ...key, uriByGateway: { [node]: uri } }, operation);
+  return kind === 'verified' && (await holdsKey(key, perform)) && (await decryptsWithKey(key, perform));
+}
+
+/** One round of a gateway's job. */
+async function catchUp(node) {
+  const records = await Promise.all(
+    recorded.map(({ keyId }) => loadState(ledger, keyRecordDecider, keyStream(keyId))),
+  );
+  const deps = {
+    ledger: memoryLedger(node, ledger.events),
+    log: pino({ level: 'silent' }),
+    models: { ownKeys: { all: () => records }, gateways: { members: NAMES.map((name) => ({ node: name })) } },
+    keys: {
+      replicateHsmKey: ({ keyId, gateway }) =>
+        gateways[node].replicate(
+          gateway,
+          recorded.filter((key) => key.keyId === keyId),
+        ),
+    },
+  };
+  await createKeyReplicator(deps, Date.now)();
+}
+
+before(async () => {
+  const member = (node) => ({
+    node,
+    name: node,
+    publicKey: node,
+    nodeKey: node,
+    site: '',
+    peerAddress: `${node}:1`,
+    etcdClient: `https://${node}:2`,
+    etcdPeer: `https://${node}:3`,
+  });
+  const authorities = { gateway: 'a', peer: 'b', client: 'c' };
+  const commands = [
+    { type: 'FormCluster', clusterId: 'id', founder: member(ONE), authorities, external: false },
+    ...[TWO, THREE].map((node) => ({ type: 'AdmitMember', member: member(node), role: 'gateway' })),
+  ];
+  for (const command of commands) {
+    const result = await execute(ledger, clusterDecider, CLUSTER_STREAM, { ...command, at: 1 }, meta());
+    assert.equal(result.kind, 'done', JSON.stringify(result));
+  }
+  await publishTokens();
+  await trust(ONE, TWO);
+});
+
+describe('without replication', () => {
+  it('a key cannot leave its token, not even for a trusted one once replication is on', async () => {
+    await choose(false);
+    const key = await generate(ONE);
+    assert.equal(key.wrappable, undefined);
+    assert.deepEqual(sent, []);
+    await choose(true);
+    await assert.rejects(gateways[ONE].replicate(TWO, [key]), {
+      code: 'wrong-key-type',
+      message: /cannot leave/,
+    });
+    assert.equal(await worksOn(TWO, key), false);
+  });
+});
+
+describe('a replicated key', () => {
+  for (const algorithm of [{ type: 'rsa', bits: 2048 }, P256, { type: 'ec', curve: 'P-521' }])
+    it(`(${Object.values(algorithm).join(' ')}) is in the trusted token before it is recorded, and in no other`, async () => {
+      const key = await generate(ONE, algorithm);
+      assert.deepEqual(await holders(key), [ONE, TWO]);
+      assert.equal(await worksOn(TWO, key), true);
+      assert.equal(await worksOn(THREE, key), false);
+      assert.equal(sent.filter(({ to }) => to === THREE).length, 0);
+    });
+
+  it('leaves no wrapped form in the log or the vault', () => {
+    const stored = Buffer.concat([
+      ...[...ledger.events.values()].flat().map(({ payload }) => payload),
+      ...ledger.values.values(),
+    ]);
+    const forms = sent.flatMap(({ operation }) => Object.values(operation.wrapped ?? {}));
+    assert.equal(forms.length, 6);
+    for (const form of forms) assert.ok(!stored.includes(form) && !stored.includes(toBase64Url(form)));
+  });
+
+  it('is refused to an untrusted token by the token itself, also where it has arrived', async () => {
+    const { keyId } = await generate(ONE);
+    const request = {
+      uri: `pkcs11:id=${keyId}`,
+      type: 'ec',
+      recipientKey: await tokens.of[THREE].hsm.wrappingKey({}),
+    };
+    for (const node of [ONE, TWO]) {
+      await assert.rejects(tokens.of[node].hsm.wrapKey(request), { code: 'not-trusted' });
+      const results = tokens.of[node].asUser(`
+        const id = { type: pkcs11.CKA_ID, value: Buffer.from('${keyId}') };
+        const [key] = findObjects(session, [{ type: pkcs11.CKA_CLASS, value: pkcs11.CKO_PRIVATE_KEY }, id]);
+        const aes = (...more) => p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN },
+          [{ type: pkcs11.CKA_VALUE_LEN, value: 32 }, { type: pkcs11.CKA_WRAP, value: true }, ...more]);
+        const attempts = [
+          () => p11.C_WrapKey(handle, { mechanism: 0x210a }, aes(), key, Buffer.alloc(4096)),
+          () => aes({ type: pkcs11.CKA_TRUSTED, value: true }),
+          () => p11.C_SetAttributeValue(handle, key, [{ type: pkcs11.CKA_WRAP_WITH_TRUSTED, value: false }]),
+          () => p11.C_GetAttributeValue(handle, key, [{ type: pkcs11.CKA_VALUE }]),
+        ];
+        for (const attempt of attempts)
+          try { attempt(); console.log('allowed'); } catch (error) { console.log(error.message.split(':')[0]); }
+      `);
+      assert.deepEqual(results.trim().split('\n'), [
+        'CKR_KEY_NOT_WRAPPABLE',
+        'CKR_ATTRIBUTE_READ_ONLY',
+        'CKR_ATTRIBUTE_READ_ONLY',
+        'CKR_ATTRIBUTE_SENSITIVE',
+      ]);
+    }
+  });
+
+  it('cannot be imported by a token for which it was not wrapped', async () => {
+    const { keyId, wrapped } = sent.findLast(({ operation }) => operation.wrapped).operation;
+    const request = { id: keyId, type: 'ec', wrapped };
+    await assert.rejects(tokens.of[THREE].hsm.importWrappedKey(request), { code: 'malformed' });
+  });
+
+  it('is removed again if it is not the key that was announced', async () => {
+    const { operation } = sent.findLast((entry) => entry.operation.wrapped);
+    const publicKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({
+      type: 'spki',
+      format: 'der',
+    });
+    const port = gateways[TWO].createForwardedOperationsPort(assert.fail);
+    const request = { gateway: ONE, operation: { ...operation, keyId: 'other', publicKey } };
+    await assert.rejects(port.performForGateway(request), /does not match/);
+    assert.equal(await tokens.of[TWO].hsm.findKey({ id: 'other' }), null);
+  });
+
+  it('reaches a gateway that was away, which meanwhile delays only one new key', async () => {
+    down.add(TWO);
+    sent.length = 0;
+    const keys = [await generate(ONE), await generate(ONE)];
+    assert.equal(sent.length, 1);
+    await catchUp(ONE);
+    assert.deepEqual(await Promise.all(keys.map(holders)), [[ONE], [ONE]]);
+    down.clear();
+    await catchUp(ONE);
+    for (const key of keys) {
+      assert.deepEqual(await holders(key), [ONE, TWO]);
+      assert.equal(await worksOn(TWO, key), true);
+    }
+  });
+
+  it('is passed on by the token that received it, to a new one', async () => {
+    await trust(TWO, THREE);
+    await catchUp(TWO);
+    const wrappable = recorded.filter((key) => key.wrappable);
+    assert.equal(wrappable.length, 6);
+    for (const key of wrappable) {
+      assert.deepEqual(await holders(key), NAMES);
+      assert.equal(await worksOn(THREE, key), true);
+    }
+  });
+
+  it('can be one that was imported', async () => {
+    const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-384' });
+    const moved = await gateways[ONE].import([{ id: 'moved', key: privateKey, decrypts: true }]);
+    assert.equal(moved.wrappable, true);
+    const key = { form: 'hsm', keyId: 'moved', publicKey, uriByGateway: {} };
+    await gateways[ONE].replicate(TWO, [key]);
+    assert.equal(await worksOn(TWO, key), true);
+  });
+
+  it('can be an OpenPGP key, with the subkey of each renewal', async () => {
+    const userId = { name: 'Anna', address: 'anna@example.org' };
+    const request = { userId, algorithm: 'nistp256', eventRef: keyEventRef('pgp'), expiresInSeconds: 0 };
+    const created = await generateOpenPgpInHsm(gateways[ONE], 'pgp', request);
+    const toRef = (publicKey, { resident, hsmParts }) => ({
+      form: 'hsm-openpgp',
+      keyId: 'pgp',
+      publicKey,
+      uriByGateway: resident,
+      parts: hsmParts,
+    });
+    assert.deepEqual([Object.keys(created.resident), created.wrappable], [[ONE, TWO], true]);
+    // Gateway 3 gets the new subkey, but lacks the other parts, and so does not count.
+    const renewal = await extendOpenPgpInHsm(gateways[TWO], toRef(created.publicKey, created), 'renewed');
+    assert.deepEqual(Object.keys(renewal.resident), [TWO]);
+    const renewed = toRef(Buffer.concat([created.publicKey, renewal.subkey]), renewal);
+    const uri = await gateways[TWO].replicate(THREE, [...(await listHsmKeyParts(renewed)).values()]);
+    assert.deepEqual(await testOpenPgpInHsm(gateways[THREE], renewed), { kind: 'verified', uri });
+  });
+
+  it('is unexportable instead if the token cannot wrap its type', async () => {
+    assert.match(await tokens.of[ONE].hsm.findWrappingLimit({ type: 'ed25519' }), /cannot wrap Ed25519 keys/);
+    const created = await gateways[ONE].generate('edwards', { type: 'ed25519' });
+    assert.deepEqual([created.wrappable, created.copies], [undefined, undefined]);
+  });
+
+  it('stays in the token once the trust is withdrawn, even while the log still shows it', async () => {
+    tokens.of[ONE].distrust(await tokens.of[TWO].hsm.wrappingKey({}));
+    const key = await generate(ONE);
+    assert.deepEqual(await holders(key), [ONE]);
+    assert.equal(await worksOn(TWO, key), false);
+    const count = `console.log(findObjects(session, [{ type: pkcs11.CKA_TRUSTED, value: true }]).length);`;
+    assert.equal(tokens.of[ONE].asUser(count).trim(), '0');
+  });
+});
