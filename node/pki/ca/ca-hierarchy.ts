@@ -79,6 +79,11 @@ export async function ensureRootCa(ports: CaPorts, settings: CaSettings, meta: C
   return created;
 }
 
+export interface IssuingCaOptions {
+  /** The current CA, which is under an external root, goes on issuing. The new one only signs proofs of delivery. */
+  readonly keepsIssuer?: boolean;
+}
+
 /**
  * Creates a new issuing CA under the root. Its predecessor keeps issuing CRLs. Rejects with LogError
  * `version-conflict`, recording nothing, if another gateway creates one concurrently.
@@ -88,6 +93,7 @@ export async function createIssuingCa(
   settings: CaSettings,
   purpose: CaPurpose,
   meta: CommandMeta,
+  { keepsIssuer = false }: IssuingCaOptions = {},
 ): Promise<readonly string[]> {
   const root = await ensureRootCa(ports, settings, metaForStep(meta, 'root'));
   const { state, version } = await readIssuingCas(ports);
@@ -101,7 +107,17 @@ export async function createIssuingCa(
       createSubordinateCa(ports, settings, parent, missingPurpose, state, meta),
     ),
   );
-  await appendWithRetry(ports.ledger, collectEvents(created), { stream: ISSUING_STREAM, version });
+  const newEvents = collectEvents(created);
+  if (keepsIssuer) {
+    const kept = {
+      type: 'IssuingAuthorityChosen',
+      purpose,
+      authorityId: state[purpose],
+      at: meta.atMs,
+    } as const;
+    newEvents.push(toNewEvent(issuingDecider, ISSUING_STREAM, kept, meta, newEvents.length));
+  }
+  await appendWithRetry(ports.ledger, newEvents, { stream: ISSUING_STREAM, version });
   return created.map(({ facts }) => facts.authorityId);
 }
 

@@ -10,8 +10,8 @@ import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
 import type { CaPurpose } from '#domain/pki/certificates/certificate-authority.ts';
 import type { CaRequest } from '#domain/pki/certificates/issuing.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
-import { type CommandMeta, isLogUnavailable, metaForStep } from '#node/storage/ledger/execute.ts';
-import { createIssuingCa, ensureRootCa } from './ca-hierarchy.ts';
+import { type CommandMeta, isUnavailable, metaForStep } from '#node/storage/ledger/execute.ts';
+import { createIssuingCa, ensureRootCa, type IssuingCaOptions } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { type EnrolRequest, type EnrolResult, enrolUser } from './enrol-user.ts';
 import { findIssuingCa, type OwnCa } from './own-ca.ts';
@@ -40,7 +40,11 @@ export interface CertificateAuthority {
   /** Call about hourly, on any gateway. Returns true if a new CRL was issued. */
   ensureCrl(meta: CommandMeta): Promise<boolean>;
   /** Creates a new intermediate CA for user or server certificates. Returns the ids of the CAs created. */
-  createIssuingCa(purpose: CaPurpose, meta: CommandMeta): Promise<readonly string[]>;
+  createIssuingCa(
+    purpose: CaPurpose,
+    meta: CommandMeta,
+    options?: IssuingCaOptions,
+  ): Promise<readonly string[]>;
   /** Creates a CSR for a user's certificate from an external CA. The certificate is imported later. */
   requestUserCertificate(
     user: { readonly address: string; readonly name: string },
@@ -62,9 +66,9 @@ export function createCertificateAuthority(ports: CaPorts, settings: CaSettings)
 
   async function ensure(meta: CommandMeta): Promise<OwnCa> {
     const ca = await ensureRootCa(ports, settings, meta);
-    // Start even if a due CRL cannot be recorded now; `ensureCrl` is called periodically.
+    // Start even if a due CRL cannot be signed or recorded now; `ensureCrl` is called periodically.
     await ensureCrls(ports, meta).catch((error: unknown) => {
-      if (!isLogUnavailable(error)) throw error;
+      if (!isUnavailable(error)) throw error;
     });
     return ca;
   }
@@ -88,8 +92,8 @@ export function createCertificateAuthority(ports: CaPorts, settings: CaSettings)
       return result;
     },
     ensureCrl: (meta) => ensureCrls(ports, meta),
-    async createIssuingCa(purpose, meta) {
-      const created = await createIssuingCa(ports, settings, purpose, meta);
+    async createIssuingCa(purpose, meta, options) {
+      const created = await createIssuingCa(ports, settings, purpose, meta, options);
       await ensureCrls(ports, meta);
       return created;
     },

@@ -20,6 +20,7 @@ import {
   appendWithRetry,
   type CommandMeta,
   errorCode,
+  execute,
   isLogReadOnly,
   loadState,
   metaForStep,
@@ -60,6 +61,18 @@ export async function getCompanyCertifier(
       if (errorCode(error) !== 'version-conflict') throw error; // Another gateway was first.
     }
   }
+}
+
+/** Retires the key and creates its successor, unless it has one already. Its certifications stay valid. */
+export async function replaceCompanyKey(
+  ports: CompanyKeyPorts,
+  keyId: string,
+  meta: CommandMeta,
+): Promise<void> {
+  const stored = await ports.ledger.readStream(COMPANY_KEY_STREAM);
+  if (foldStream(companyKeyDecider, stored) === keyId) await createCompanyKey(ports, meta, stored.length);
+  const retire = { type: 'RetireKey', at: meta.atMs } as const;
+  await execute(ports.ledger, keyRecordDecider, keyStream(keyId), retire, meta);
 }
 
 async function createCompanyKey(ports: CompanyKeyPorts, meta: CommandMeta, version: number): Promise<void> {

@@ -62,6 +62,8 @@ export interface ReissueOptions {
   readonly keepKeys: boolean;
   /** The user's certificate from an external CA is new, and stays in use. */
   readonly keepExternalCertificate?: boolean;
+  /** These keys are replaced, whatever `before` and `keepKeys` say. */
+  readonly replacedKeyIds?: readonly string[];
 }
 
 export type EnrolResult =
@@ -81,11 +83,15 @@ export async function enrolUser(
   const { language } = domain.settings;
   const profile = await resolveProfile(ports, settings, domain.domain, domain.settings);
   const enrol: UserCommand = { type: 'EnrolPerson', address, name, language, isOnDemand, at: meta.atMs };
+  const replacedKeyIds = reissueOptions?.replacedKeyIds ?? [];
   let created: CertifiedUser | null = null;
   for (let attempt = 0; ; attempt++) {
     const { user, version } = await readUser(ports, address);
     const smime = user.status === 'enrolled' ? user.smime : null;
-    const isUsable = smime !== null && (await areKeysUsable(ports, smime, meta.atMs, reissueOptions?.before));
+    const isReplaced =
+      smime !== null && listSmimeKeys(smime).some(({ keyId }) => replacedKeyIds.includes(keyId));
+    const isUsable =
+      smime !== null && !isReplaced && (await areKeysUsable(ports, smime, meta.atMs, reissueOptions?.before));
     const validKeys = isUsable ? smime : null;
     if (validKeys && (await hasPostQuantumKeys(ports, validKeys, profile.postQuantum.length, meta.atMs))) {
       return { kind: 'done', smime: validKeys };
@@ -96,7 +102,7 @@ export async function enrolUser(
     const batchMeta = metaForStep(meta, version);
     const keys = reissueOptions?.keepKeys && smime && !(await isCompromised(ports, smime)) ? smime : null;
     const { ocspUrl } = settings;
-    const toCertify = { ca, profile, ocspUrl, address, keys, validKeys };
+    const toCertify = { ca, profile, ocspUrl, address, keys, replacedKeyIds, validKeys };
     created ??= await certifyUser(ports, toCertify, batchMeta);
     const newEvents = await buildEnrolmentEvents(
       ports,
@@ -183,6 +189,8 @@ export interface UserCertificationRequest {
   readonly address: string;
   /** The keys to certify again, or null to generate new ones. */
   readonly keys: SmimeKeys | null;
+  /** Those of `keys` that are generated anew nevertheless. */
+  readonly replacedKeyIds: readonly string[];
   /** Valid keys to keep. Only the post-quantum keys are added. */
   readonly validKeys: SmimeKeys | null;
 }
@@ -219,16 +227,25 @@ async function certifyUser(
   };
 }
 
-function classicalKeyRequests({ keys, profile, address }: UserCertificationRequest): KeyRequest[] {
+function classicalKeyRequests({
+  keys,
+  replacedKeyIds,
+  profile,
+  address,
+}: UserCertificationRequest): KeyRequest[] {
+  const [signingKeyId, decryptionKeyId] = [keys?.signature.keyId, keys?.encryption.keyId].map((keyId) =>
+    keyId && replacedKeyIds.includes(keyId) ? undefined : keyId,
+  );
   const { algorithm, certificates } = profile;
   // Partners must install domain certificates by hand, so a domain gets only one.
   const prefersSeparateKeys = certificates === 'two' && parseDomainKeysAddress(address) === null;
-  const hasSeparateKeys = keys ? keys.signature.keyId !== keys.encryption.keyId : prefersSeparateKeys;
-  const signature = { algorithm, keyId: keys?.signature.keyId };
+  const hasSeparateKeys =
+    (signingKeyId ?? decryptionKeyId) ? signingKeyId !== decryptionKeyId : prefersSeparateKeys;
+  const signature = { algorithm, keyId: signingKeyId };
   if (!hasSeparateKeys) return [{ usage: 'both', ...signature }];
   return [
     { usage: 'sign', ...signature },
-    { usage: 'encrypt', algorithm, keyId: keys?.encryption.keyId },
+    { usage: 'encrypt', algorithm, keyId: decryptionKeyId },
   ];
 }
 

@@ -26,6 +26,7 @@ import {
   OVERDUE_MS,
   requestForIssuer,
 } from '#domain/pki/certificates/external-request.ts';
+import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { type UserRefusal, userDecider, userStream } from '#domain/users/user.ts';
 import type { DecryptionKey } from '#node/formats/crypto/cms/recipient-match.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -280,7 +281,10 @@ async function findRenewableCertificate(
   const [name, ...others] = certificate.extensions.subjectAltName;
   const hasSameNames = others.length === 0 && name?.kind === 'rfc822' && name.value === address;
   const { keyId } = recorded.facts;
-  return hasSameNames && keyId !== null ? { keyId, certificate } : null;
+  if (!hasSameNames || keyId === null) return null;
+  // A renewal is signed with the old key, which may have been retired because it is lost.
+  const key = await loadState(ledger, keyRecordDecider, keyStream(keyId));
+  return key.status === 'active' ? { keyId, certificate } : null;
 }
 
 export async function activateCertificate(

@@ -54,6 +54,8 @@ export async function provisionOpenPgpKey(
     readonly name: string;
     readonly language: 'en' | 'de' | 'nl' | 'fr';
     readonly isOnDemand?: boolean;
+    /** This key gets a successor even if it is valid. It stays active, and decrypts what partners still encrypt to it. */
+    readonly replacedKeyId?: string;
   },
   meta: CommandMeta,
 ): Promise<ProvisionResult> {
@@ -66,7 +68,7 @@ export async function provisionOpenPgpKey(
     const isLongLived = (current?.notAfter ?? Infinity) > meta.atMs + RENEW_BEFORE_MS;
     const key = current && (await loadState(ports.ledger, keyRecordDecider, keyStream(current.keyId)));
     // A revoked key stays assigned to its user until it is replaced.
-    if (current && key?.status === 'active') {
+    if (current && key?.status === 'active' && current.keyId !== request.replacedKeyId) {
       if (isLongLived) return { kind: 'done', fingerprint: current.fingerprint };
       // An imported key's expiry was its owner's choice, so it is not extended.
       if (!isImported(key.facts)) {

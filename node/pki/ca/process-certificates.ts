@@ -7,9 +7,11 @@
 
 import { createPublicKey, X509Certificate as NodeCertificate } from 'node:crypto';
 import { rmSync } from 'node:fs';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { issueResponderCertificate } from '#node/formats/crypto/x509/issue-responder-certificate.ts';
 import { isHostName, issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
@@ -203,15 +205,20 @@ export function startResponderCertificates(
   options: CertificateIssuerPorts & { readonly folder: string },
 ): () => void {
   const { ports, models, node, folder, nowMs } = options;
-  /** Excludes an offline root. */
+  /** Excludes an offline root, and a CA whose token is lost. */
   const activeCas = () =>
     [...models.cas.listActive()].filter(
-      ({ facts, isKeyOffline }) => facts.notAfter > nowMs() && !isKeyOffline,
+      ({ facts, isKeyOffline }) =>
+        facts.notAfter > nowMs() && !isKeyOffline && !isKeyLost(models, facts.keyId),
     );
   const responder: RequestedCertificate = {
     folder,
     renewBeforeMs: RESPONDER_RENEW_BEFORE_MS,
-    matches: (certificates) => certificates.length >= activeCas().length,
+    matches: (certificates) =>
+      activeCas().every(({ facts }) => {
+        const { subject } = readCertificateCached(fromBase64Url(facts.der));
+        return certificates.some(({ issuer }) => issuer.key === subject.key);
+      }),
     async issue(publicKey) {
       const certificates = [];
       for (const { facts } of activeCas()) {
@@ -227,4 +234,11 @@ export function startResponderCertificates(
     },
   };
   return startCertificateIssuer(options, [responder]);
+}
+
+function isKeyLost({ ownKeys, gateways }: ReadModels, keyId: string): boolean {
+  const resident = ownKeys.get(keyId)?.facts.resident;
+  const isCurrent = (node: string): boolean =>
+    gateways.members.length === 0 || gateways.findMember(node) !== null;
+  return resident !== undefined && !Object.keys(resident).some(isCurrent);
 }

@@ -10,6 +10,7 @@ import {
   nextCrlNumber,
 } from '#domain/pki/certificates/certificate-authority.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
+import { KEY_NOT_IN_HSM_MESSAGE } from '#node/pki/keys/keys-error.ts';
 import {
   type CommandMeta,
   errorCode,
@@ -38,13 +39,16 @@ export async function ensureCrls(ports: CaPorts, meta: CommandMeta): Promise<boo
     try {
       issued = (await ensureCrl(ports, authorityId, meta)) || issued;
     } catch (error) {
-      // `no-such-key` means an offline root. Its CRL is long-lived, and an alert asks for the key in time.
-      if (errorCode(error) !== 'no-such-key') firstError ??= error; // One failure must not block the other CAs' CRLs.
+      if (!isKeyAbsent(error)) firstError ??= error; // One failure must not block the other CAs' CRLs.
     }
   }
   if (firstError !== null) throw firstError;
   return issued;
 }
+
+/** An offline root, or a CA whose token is lost. Waiting would not help, and alerts report both. */
+const isKeyAbsent = (error: unknown): boolean =>
+  errorCode(error) === 'no-such-key' || (error as Error).message.endsWith(KEY_NOT_IN_HSM_MESSAGE);
 
 /** `isGoingOffline`: the CA's key is about to be taken offline. */
 export async function ensureCrl(

@@ -70,24 +70,34 @@ function buildFileName({ statement, language }: ProofRequest, signedStatement: U
   return `${isOpening(statement) ? openingFileName : fileName}-${date}-${recipient}-${digest}.pdf`;
 }
 
-/**
- * The newest CA for user certificates under our own root, or else the root. A CA under an external root is never used:
- * that root's rules may forbid such a certificate, and would let others issue one.
- */
 function selectCa({ models, keys }: ProofPorts, atMs: number): ProofCa {
-  const toCertificate = ({ facts }: ActiveCa): X509Certificate =>
-    readCertificateCached(fromBase64Url(facts.der));
+  const chain = findProofCaChain(models, atMs);
+  const [ca] = chain;
+  if (!ca) throw new Error("no CA under the gateway's own root can sign a proof of delivery");
+  return {
+    chain: chain.map(toCertificate),
+    sign: (scheme, tbs) => keys.sign({ keyId: ca.facts.keyId, scheme, tbs }),
+  };
+}
+
+const toCertificate = ({ facts }: ActiveCa): X509Certificate =>
+  readCertificateCached(fromBase64Url(facts.der));
+
+/**
+ * The CA that signs proofs, followed by its root; empty if there is none. It is the newest CA for user certificates under
+ * our own root, or else the root. A CA under an external root is never used: that root's rules may forbid such a
+ * certificate, and would let others issue one.
+ */
+export function findProofCaChain(models: ProofPorts['models'], atMs: number): ActiveCa[] {
   const isUsable = ({ facts, isKeyOffline }: ActiveCa): boolean =>
     !isKeyOffline && facts.notAfter > atMs && models.certificates.get(facts.sha256)?.status !== 'revoked';
   const cas = [...models.cas.listActive()];
   const rootCa = cas.find(({ facts }) => facts.authorityId === ROOT_CA_ID);
-  if (!rootCa) throw new Error('there is no CA yet to sign a proof of delivery');
+  if (!rootCa) return [];
   const root = toCertificate(rootCa);
-  const issuingCas = cas.filter((ca) => ca.facts.purpose === 'people' && toCertificate(ca).isSignedBy(root));
-  const ca = [rootCa, ...issuingCas].findLast(isUsable);
-  if (!ca) throw new Error("no CA under the gateway's own root can sign a proof of delivery");
-  return {
-    chain: ca === rootCa ? [root] : [toCertificate(ca), root],
-    sign: (scheme, tbs) => keys.sign({ keyId: ca.facts.keyId, scheme, tbs }),
-  };
+  const issuingCa = cas.findLast(
+    (ca) => ca.facts.purpose === 'people' && isUsable(ca) && toCertificate(ca).isSignedBy(root),
+  );
+  if (issuingCa) return [issuingCa, rootCa];
+  return isUsable(rootCa) ? [rootCa] : [];
 }
