@@ -10,7 +10,7 @@
  */
 
 import type { KeyTransport, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
-import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
+import type { KeyAlgorithm, WrappedKey } from '#node/pki/keys/port.ts';
 
 export type HsmErrorCode =
   /** The key was removed or never created here, or the URI names another token. */
@@ -98,14 +98,6 @@ export type HsmKeyType = (typeof HSM_KEY_TYPES)[number];
 export interface KeyOptions {
   /** The key can be wrapped for trusted tokens. Set it only if `findWrappingLimit` finds none. */
   readonly wrappable?: boolean;
-}
-
-/** A private key on its way to one token. */
-export interface WrappedKey {
-  /** An AES key, wrapped for the recipient's wrapping key with RSA-OAEP. */
-  readonly transportKey: Uint8Array;
-  /** PKCS#8, wrapped with the transport key (RFC 5649). */
-  readonly privateKey: Uint8Array;
 }
 
 export interface SignRequest {

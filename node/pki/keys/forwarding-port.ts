@@ -6,8 +6,7 @@
  */
 
 import type { KeyTransport, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
-import type { WrappedKey } from '#node/pki/hsm/port.ts';
-import type { GeneratedHsmKey, KeyAlgorithm } from './port.ts';
+import type { GeneratedHsmKey, KeyAlgorithm, WrappedKey } from './port.ts';
 
 interface KeyName {
   readonly keyId: string;

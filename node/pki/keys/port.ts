@@ -54,6 +54,14 @@ export const listHsmKeyUris = ({ gateway, uri, copies }: GeneratedHsmKey): HsmKe
   ...copies,
 });
 
+/** A private key on its way to one token. */
+export interface WrappedKey {
+  /** An AES key, wrapped for the recipient's wrapping key with RSA-OAEP. */
+  readonly transportKey: Uint8Array;
+  /** PKCS#8, wrapped with the transport key (RFC 5649). */
+  readonly privateKey: Uint8Array;
+}
+
 /** Where the parts of an OpenPGP key are. */
 export interface OpenPgpInHsm {
   readonly resident: HsmKeyUris;

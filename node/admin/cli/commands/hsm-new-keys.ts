@@ -56,7 +56,10 @@ export const newKeysCommand = command({
 
 function advise({ replicate, ...kinds }: KeyStoragePolicy): Lines {
   if (replicate)
-    return 'A key is copied only to tokens that the security officer has trusted: sealgate hsm trust';
+    return [
+      'They are copied to the tokens that the security officer trusts: sealgate hsm trust',
+      "Root on a trusted token's gateway can extract them as they arrive.",
+    ];
   return [
     Object.values(kinds).some(Boolean) &&
       'The keys cannot leave the token. If each gateway has its own, add --replicate.',

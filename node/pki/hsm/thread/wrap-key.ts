@@ -1,6 +1,7 @@
 /** Wraps a private key for a trusted token, and imports one that another token has wrapped. */
 import pkcs11, { type Handle, type Template } from 'pkcs11js';
-import { HsmError, type HsmKeyType, type WrappedKey } from '#node/pki/hsm/port.ts';
+import { HsmError, type HsmKeyType } from '#node/pki/hsm/port.ts';
+import type { WrappedKey } from '#node/pki/keys/port.ts';
 import { CKK_EC_EDWARDS, CKK_EC_MONTGOMERY } from './constants.ts';
 import { findKey, getPrivateKey, isCurveError, KEY_USES, privateKeyAttributes } from './key-pairs.ts';
 import { withUnwrappingKey, wrapForTrustedToken } from './sealing-keys.ts';
