@@ -1,12 +1,23 @@
 /** Our private keys by id, owner and fingerprint. Holds only their public data. */
 
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
-import { hasSuccessor, type KeyRecord, keyRecordDecider } from '#domain/pki/keys/key-record.ts';
+import {
+  hasSuccessor,
+  type KeyDetails,
+  type KeyRecord,
+  keyRecordDecider,
+} from '#domain/pki/keys/key-record.ts';
 import { evolve } from './folds.ts';
 import { IdIndex } from './id-index.ts';
 import { type Projection, type RecordedEvent, streamId } from './recorded-event.ts';
 
 export type OwnKey = Exclude<KeyRecord, { status: 'absent' }>;
+
+export const ownerName = ({ owner }: KeyDetails): string =>
+  owner.kind === 'person' ? owner.address : owner.id;
+
+/** The record of a user's OpenPGP key from before a renewal. Its successor has all its parts. */
+export const isSuperseded = (key: OwnKey): boolean => key.facts.owner.kind === 'person' && hasSuccessor(key);
 
 interface SavedOwnKeys {
   readonly all: ReadonlyMap<string, OwnKey>;

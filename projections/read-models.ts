@@ -25,6 +25,7 @@ import { CategoryProjection } from './folds.ts';
 import { GatewaysProjection } from './gateways.ts';
 import { GoLiveProjection } from './go-live.ts';
 import { KeyAssignmentsProjection } from './key-assignments.ts';
+import { KeyRisksProjection } from './key-risks.ts';
 import { NoticesProjection } from './notices.ts';
 import { OfflineMergesProjection } from './offline-merges.ts';
 import { CustomRolesProjection, OperatorsProjection, RoleSplitProjection } from './operators.ts';
@@ -54,7 +55,7 @@ import { UsersProjection } from './users.ts';
 import { WebmailProjection } from './webmail.ts';
 
 /** The snapshot format. Increment it whenever a projection's rows, or a domain state that they hold, change shape. */
-export const READ_MODELS_FORMAT = 51;
+export const READ_MODELS_FORMAT = 52;
 
 interface SavedModels {
   readonly position: bigint;
@@ -125,6 +126,7 @@ export class ReadModels implements Projection<SavedModels> {
   readonly upgrade = this.#add(new UpgradeProjection());
   readonly addIn = this.#add(new AddInProjection());
   readonly goLive = this.#add(new GoLiveProjection());
+  readonly keyRisks = this.#add(new KeyRisksProjection());
   /** The last position that was applied; 0 before the first event. */
   position = 0n;
   /** Increases whenever the models change, even if `position` does not. */

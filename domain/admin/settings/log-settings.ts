@@ -12,6 +12,7 @@ import { smsSetting } from '#domain/partners/sms/sms-settings.ts';
 import { webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import { ownerNoticesSetting } from '#domain/pki/certificates/owner-notice.ts';
 import { discoverySetting } from '#domain/pki/discovery/discovery-settings.ts';
+import { acceptedKeyRisksSetting } from '#domain/pki/keys/accepted-key-risks.ts';
 import { keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
 import { keySearchSetting } from '#domain/pki/partners/key-search.ts';
 import { seatLimitSetting } from '#domain/users/seats.ts';
@@ -57,6 +58,7 @@ export const addInPreviewSetting = defineSetting({
 });
 
 export const LOG_SETTINGS = [
+  acceptedKeyRisksSetting,
   addInPreviewSetting,
   contactSetting,
   discoverySetting,

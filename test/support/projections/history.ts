@@ -61,6 +61,7 @@ import {
   timeStampDecider,
 } from '#domain/pki/certificates/time-stamp-servers.ts';
 import { type AnchorEvent, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
+import { type AcceptedKeyRisks, acceptedKeyRisksSetting } from '#domain/pki/keys/accepted-key-risks.ts';
 import { type KeyEvent, keyRecordDecider } from '#domain/pki/keys/key-record.ts';
 import { type PartnerKeyEvent, partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
 import { type KeyAssignmentEvent, keyAssignmentDecider } from '#domain/pki/partners/key-assignments.ts';
@@ -84,6 +85,7 @@ export type TestEvent = { readonly actor?: string; readonly reason?: string; rea
   | { readonly anchor: string; readonly event: AnchorEvent }
   | { readonly authority: string; readonly event: CaEvent }
   | { readonly key: string; readonly event: KeyEvent }
+  | { readonly keyRisks: true; readonly event: Timed<{ type: 'AcceptedKeyRisksSet' } & AcceptedKeyRisks> }
   | { readonly openpgp: string; readonly event: PartnerKeyEvent }
   | { readonly partner: string; readonly event: PartnerEvent }
   | { readonly reach: string; readonly event: KeyAssignmentEvent }
@@ -132,6 +134,11 @@ function encodeTestEvent(testEvent: TestEvent): { stream: string } & ReturnType<
     return { stream: `authority/${testEvent.authority}`, ...encodeEvent(caDecider, testEvent.event) };
   if ('key' in testEvent)
     return { stream: `key/${testEvent.key}`, ...encodeEvent(keyRecordDecider, testEvent.event) };
+  if ('keyRisks' in testEvent)
+    return {
+      stream: acceptedKeyRisksSetting.stream,
+      ...encodeEvent(acceptedKeyRisksSetting, testEvent.event),
+    };
   if ('openpgp' in testEvent)
     return { stream: `openpgp/${testEvent.openpgp}`, ...encodeEvent(partnerKeyDecider, testEvent.event) };
   if ('reach' in testEvent)

@@ -22,6 +22,7 @@ import { toast } from '#ui/components/toast.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { DivergenceLossNotice } from './divergence-card.tsx';
 import { HistoryLossNotice } from './history-copies.tsx';
+import { KeyLossNotice } from './key-loss-notice.tsx';
 import { StepList } from './operation-progress.tsx';
 import { ReplacementDialog } from './replacement-dialog.tsx';
 import { SwitchoverDialog } from './switchover.tsx';
@@ -169,6 +170,7 @@ function ReplaceDialog({ member, onClose, onStarted }: ReplaceDialogProps) {
             <BodyText>{t('cluster.replace.later')}</BodyText>
             <HistoryLossNotice member={member} isDrained={alive === true} />
             <DivergenceLossNotice member={member} />
+            <KeyLossNotice members={[member]} />
           </>
         )}
       </QueryResult>
@@ -252,6 +254,7 @@ function RecoverDialog({ status, onClose }: { status: ClusterStatus; onClose(): 
             ))}
           </Stack>
         </Checkbox.Group>
+        <KeyLossNotice members={others.filter(({ node }) => deadNodes.includes(node))} />
         <BodyText>{t(isExternal ? 'cluster.recover.external' : 'cluster.recover.follow')}</BodyText>
         {needsApproval && (
           <>
@@ -320,6 +323,7 @@ function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProp
         <StepList steps={steps.map((step) => t(`cluster.remove.step.${step}`, { name }))} />
         <HistoryLossNotice member={member} isDrained={shouldDrain} />
         <DivergenceLossNotice member={member} />
+        <KeyLossNotice members={[member]} />
         {isOnline && <Checkbox label={t('cluster.remove.withoutDrain')} {...form.checkbox('withoutDrain')} />}
         {canShrinkToPair && <Checkbox label={t('cluster.remove.toPair')} {...form.checkbox('toPair')} />}
       </Stack>

@@ -72,9 +72,13 @@ export function describeForecast(
 
 const LATER_ORDERS_NOTE = 'further orders follow for new users and renewals';
 
-function describeState({ revoked, issues, key }: Output<'authorities.list'>[number]): string {
+function describeState({ revoked, issues, key, hsmKey }: Output<'authorities.list'>[number]): string {
   if (revoked) return 'revoked';
-  if (issues.length > 0) return `issues for ${issues.join(', ')}`;
+  if (hsmKey === 'lost') return '! no gateway has its key: sealgate status';
+  if (hsmKey === 'loss-accepted') return 'key lost';
+  const warning = hsmKey === 'single' ? '! only one gateway has its key' : '';
+  if (issues.length > 0) return `issues for ${issues.join(', ')}${warning && `; ${warning}`}`;
+  if (warning) return warning;
   return key === 'away' ? 'key offline' : '-';
 }
 

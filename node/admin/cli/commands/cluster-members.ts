@@ -6,7 +6,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CommandFailed, nullIfFailed } from '#node/admin/client/admin-client.ts';
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { formatUncopiedWarning } from '#node/admin/features/system/cluster/uncopied-messages.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -21,11 +21,11 @@ import {
   requireOption,
   type Values,
 } from '../core/command.ts';
-import { createProgressReporter, flatten, indent, type Lines, plural } from '../core/output.ts';
+import { createProgressReporter, flatten, indent, type Lines } from '../core/output.ts';
 import { divergenceLossWarnings } from './cluster-diverged.ts';
 import { historyLossWarnings, historySteps } from './cluster-history.ts';
+import { keyLossWarnings } from './cluster-keys.ts';
 import { awaitGateway } from './cluster-wait.ts';
-import { fetchHsmKeys } from './master-key.ts';
 
 type Status = Output<'cluster.status'>;
 type Member = Status['members'][number];
@@ -84,11 +84,13 @@ export const membershipCommands: Commands = {
     options: replaceOptions,
     async run({ api, layout, print }, { member, withoutDrain, cancel, dryRun, reason }) {
       const status = await api.cluster.status.query();
-      const history = await describeHistory(api, findMember(status, member), withoutDrain);
+      const target = findMember(status, member);
+      const history = await describeHistory(api, target, withoutDrain);
       const warnings = [
         ...unreplicatedMailWarnings(status, member, withoutDrain),
         ...history.warnings,
-        ...(await divergenceLossWarnings(api, status, findMember(status, member))),
+        ...(await divergenceLossWarnings(api, status, target)),
+        ...(await keyLossWarnings(api, target ? [target] : [])),
       ];
       if (dryRun) {
         const plan = await api.cluster.replacePlan.query({ member });
@@ -159,14 +161,12 @@ async function removeMember(
   const member = getMember(status, nameOrId ?? status.self);
   const { node } = member;
   const history = await describeHistory(api, member, withoutDrain);
-  const steps = flatten([
-    removalSteps(member, status, withoutDrain, history.steps),
-    await hsmKeyWarning(api, member),
-  ]);
+  const steps = flatten(removalSteps(member, status, withoutDrain, history.steps));
   const warnings = [
     ...unreplicatedMailWarnings(status, node, withoutDrain),
     ...history.warnings,
     ...(await divergenceLossWarnings(api, status, member)),
+    ...(await keyLossWarnings(api, [member])),
   ];
   if (dryRun) return print({ member: node, steps, warnings }, steps, warnings);
   requireOption(reason, 'reason');
@@ -224,17 +224,6 @@ function removalSteps(
       'it knows the keys of any shared TLS certificates: those from ACME are renewed, and you must replace uploaded ones',
     ],
   ];
-}
-
-/** Skipped for an operator whose roles do not allow listing the keys. */
-async function hsmKeyWarning(api: Api, { name }: Member): Promise<Lines> {
-  const result = await fetchHsmKeys(api).catch(nullIfFailed);
-  const count =
-    result?.keys.filter(({ gateways }) => gateways.length === 1 && gateways[0] === name).length ?? 0;
-  return (
-    count > 0 &&
-    `!  ${plural(count, 'private key is', 'private keys are')} in its HSM alone (sealgate hsm keys); mail waits for them until another gateway has that token`
-  );
 }
 
 /** Warns about messages that exist only on the gateway that is about to be removed. */

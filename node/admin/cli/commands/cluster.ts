@@ -32,6 +32,7 @@ import { drillCommand } from './cluster-drill.ts';
 import { endpointCommands } from './cluster-endpoints.ts';
 import { formatHistory, hasHistoryProblem } from './cluster-history.ts';
 import { initCommand } from './cluster-init.ts';
+import { keyLossWarnings } from './cluster-keys.ts';
 import {
   describeDeparture,
   describeReplacement,
@@ -169,8 +170,10 @@ export const commands: Commands = {
         ...recoverySteps(status, members),
         ...missedChangesWarning(status, members, upToDateAtMs),
       ];
-      if (dryRun) return print({ dead, steps, upToDateAtMs }, steps);
+      const warnings = await keyLossWarnings(api, members);
+      if (dryRun) return print({ dead, steps, warnings, upToDateAtMs }, steps, warnings);
       const request = { confirmDead: dead, reason: requireOption(reason, 'reason') };
+      for (const warning of warnings) console.error(warning);
       const running = readClusterFile(layout)?.recovering;
       const isRepeated = running?.dead.toSorted().join() === dead.toSorted().join();
       if (!isRepeated) await api.cluster.recover.mutate(request);

@@ -15,7 +15,7 @@ import { promptSecret } from '../core/prompt.ts';
 import { out } from '../core/values.ts';
 import { getHsmSettings, withHsm } from './hsm-access.ts';
 import { eraseCopiesCommand, importCommand } from './hsm-import.ts';
-import { findKeysCommand, keysCommand } from './hsm-keys.ts';
+import { acceptCommand, findKeysCommand, keysCommand } from './hsm-keys.ts';
 import { newKeysCommand } from './hsm-new-keys.ts';
 import { formatHsmStatus, formatWrappingKey, OPERATIONS } from './hsm-output.ts';
 import { distrustCommand, trustCommand } from './hsm-trust.ts';
@@ -150,5 +150,6 @@ export const commands: Commands = {
 
   'hsm keys': keysCommand,
   'hsm find-keys': findKeysCommand,
+  'hsm accept': acceptCommand,
   'hsm new-keys': newKeysCommand,
 };

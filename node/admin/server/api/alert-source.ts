@@ -87,6 +87,8 @@ const KINDS: Readonly<Record<AlertCode, AlertKind>> = {
   'process-down': gatewayAlert('/'),
   'process-starting': gatewayAlert('/'),
   'hsm-not-ready': gatewayAlert('/'),
+  'hsm-key-single': clusterAlert('/certificates/authorities', 'hsm keys'),
+  'hsm-key-lost': clusterAlert('/certificates/authorities', 'hsm keys'),
   'setting-ignored': gatewayAlert('/'),
   'settings-differ': clusterAlert('/system/settings', 'config compare'),
   'settings-not-applied': gatewayAlert('/system/settings', 'config compare'),

@@ -68,8 +68,10 @@ export interface RefusalParams {
   'hsm.cannotReplicateAlgorithm': { problem: string };
   'hsm.erasureStopped': { detail: string };
   'hsm.importStopped': { detail: string };
+  'hsm.lostInUse': { owner: string };
   'hsm.missingMechanism': { mechanism: string; kind: string; advice: Cause };
   'hsm.noKey': { id: string };
+  'hsm.tooManyAccepted': { limit: number };
   'hsm.unknownSelection': { value: string; groups: readonly string[] };
   'imports.invalidDomainLine': { line: number };
   'input.ambiguousId': { value: string; count: number; candidates: string };

@@ -16,6 +16,7 @@ import { certificateLink, TextLink } from '#ui/components/links.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import type { Tone } from '#ui/components/text.tsx';
 import { shortName } from '../certificate-text.ts';
 import { DomainKeysCard } from './domain-keys-card.tsx';
 import { HsmKeysCard } from './hsm-keys-card.tsx';
@@ -90,14 +91,18 @@ const authorityColumns = (t: TFunction): Column<CaRow>[] => [
   badgeColumn(t('list.state'), (row) => t(`authorities.state.${authorityState(row)}`), authorityTone),
 ];
 
-function authorityTone(row: CaRow): 'bad' | 'none' | 'good' {
-  if (row.revoked) return 'bad';
-  return authorityState(row) === 'rests' ? 'none' : 'good';
+function authorityTone(row: CaRow): Tone {
+  const state = authorityState(row);
+  if (state === 'revoked' || state === 'lost') return 'bad';
+  if (state === 'single') return 'warn';
+  return state === 'rests' ? 'none' : 'good';
 }
 
 /** A key under `authorities.state`: `away` if the private key is offline, `rests` if the CA no longer issues. */
-function authorityState({ revoked, key, issues, purpose }: CaRow): string {
+function authorityState({ revoked, key, hsmKey, issues, purpose }: CaRow): string {
   if (revoked) return 'revoked';
+  if (hsmKey === 'lost' || hsmKey === 'loss-accepted') return 'lost';
+  if (hsmKey === 'single') return 'single';
   if (key === 'away') return 'away';
   return issues.length > 1 ? 'all' : (issues[0] ?? (purpose === 'root' ? 'root' : 'rests'));
 }

@@ -7,15 +7,13 @@ import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
-import { TextField } from '#ui/components/fields.tsx';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
-import { SelectField } from '#ui/components/select-field.tsx';
 import { BodyText, Problems } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { noteText } from '../note-text.ts';
+import { useKeySelection } from './hsm-key-selection.tsx';
 
-const GROUPS = ['authorities', 'signing', 'decryption', 'dkim', 'openpgp', 'imported', 'all', 'one'];
 const BATCH_KEYS = 10;
 const PROBLEMS_SHOWN = 10;
 
@@ -45,10 +43,8 @@ export function HsmImportButton({ step, isHidden = false }: { step: Step; isHidd
 
 function ImportDialog({ step, onClose }: { step: Step; onClose(): void }) {
   const { t } = useTranslation();
-  const [group, setGroup] = useState('authorities');
-  const [name, setName] = useState('');
+  const { selector, fields } = useKeySelection();
   const [failures, setFailures] = useState<string[]>([]);
-  const selector = group === 'one' ? name.trim() : group;
   const plan = useQuery(
     trpc.residentKeys.plan.queryOptions(
       { step, select: [selector] },
@@ -89,13 +85,7 @@ function ImportDialog({ step, onClose }: { step: Step; onClose(): void }) {
       onClose={onClose}
       onConfirm={run}
     >
-      <SelectField
-        label={t('residentKeys.which')}
-        data={GROUPS.map((value) => ({ value, label: t(`residentKeys.${value}`) }))}
-        value={group}
-        onChange={setGroup}
-      />
-      {group === 'one' && <TextField label={t('residentKeys.name')} value={name} onChange={setName} />}
+      {fields}
       {plan.data && (
         <BodyText>
           {t('residentKeys.ready', { ready: readyKeyIds.length, skipped: rows.length - readyKeyIds.length })}

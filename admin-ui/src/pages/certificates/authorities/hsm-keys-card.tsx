@@ -14,10 +14,11 @@ import { Surface } from '#ui/components/layout.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { LoadFailure } from '#ui/components/query-result.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
-import { BodyText, Hint } from '#ui/components/text.tsx';
+import { BodyText } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { HsmImportButton } from './hsm-import-dialog.tsx';
+import { HsmKeyRisks } from './hsm-key-risks.tsx';
 
 const KINDS = ['authorities', 'signing', 'decryption', 'dkim'] as const;
 const OPENPGP_ALGORITHMS = {
@@ -37,29 +38,28 @@ export function HsmKeysCard() {
     return <LoadFailure title={t('residentKeys.title')} error={query.error} />;
   return (
     <Surface title={t('residentKeys.title')}>
-      <KeyKindsForm hsm={hsm} />
+      <KeyKindsForm savedKinds={hsm.residence} />
+      <HsmKeyRisks hsm={hsm} />
       {hsm.hasHsm && <TokenActions hasCopies={hsm.keys.some(({ sealedCopy }) => sealedCopy)} />}
     </Surface>
   );
 }
 
-function KeyKindsForm({ hsm: { residence: savedKinds, keys } }: { hsm: HsmKeys }) {
+function KeyKindsForm({ savedKinds }: { savedKinds: HsmKeys['residence'] }) {
   const { t } = useTranslation();
   const can = useCan();
   const [draft, setDraft] = useState<HsmKeys['residence'] | null>(null);
   const [saving, setSaving] = useState(false);
   const selectedKinds = draft ?? savedKinds;
   const { openpgp, ...otherKinds } = selectedKinds;
+  const replicate = selectedKinds.replicate ?? false;
   const isChanged =
-    openpgp !== savedKinds.openpgp || KINDS.some((kind) => selectedKinds[kind] !== savedKinds[kind]);
-  const copies = keys.filter(({ sealedCopy }) => sealedCopy).length;
-  const singleCopyKeys = keys.filter(({ tokens, usage }) => tokens === 1 && /encrypt|both/.test(usage));
-  const unreachableKeys = keys.filter(
-    ({ tokens, status, usage }) => tokens === 0 && (status === 'active' || /encrypt|both/.test(usage)),
-  );
+    openpgp !== savedKinds.openpgp ||
+    selectedKinds.replicate !== savedKinds.replicate ||
+    KINDS.some((kind) => selectedKinds[kind] !== savedKinds[kind]);
 
   const save = async (reason: string): Promise<void> => {
-    await api.residentKeys.choose.mutate({ ...otherKinds, openpgp: openpgp ?? null, reason });
+    await api.residentKeys.choose.mutate({ ...otherKinds, openpgp: openpgp ?? null, replicate, reason });
     toast(t('residentKeys.done'));
     setDraft(null);
   };
@@ -94,14 +94,15 @@ function KeyKindsForm({ hsm: { residence: savedKinds, keys } }: { hsm: HsmKeys }
           onChange={(algorithm) => setDraft({ ...otherKinds, openpgp: algorithm })}
         />
       )}
-      <Hint>{t('residentKeys.there', { count: keys.length })}</Hint>
-      {copies > 0 && <Hint>{t('residentKeys.copies', { number: copies })}</Hint>}
-      {singleCopyKeys.length > 0 && (
-        <Notice tone="calm">{t('residentKeys.alone', { count: singleCopyKeys.length })}</Notice>
-      )}
-      {unreachableKeys.length > 0 && (
-        <Notice tone="calm">{t('residentKeys.unreached', { count: unreachableKeys.length })}</Notice>
-      )}
+      <Checkbox
+        label={t('residentKeys.replicate')}
+        description={t('residentKeys.replicateHint')}
+        checked={replicate}
+        disabled={!can('residentKeys.choose')}
+        onChange={({ currentTarget: { checked } }) =>
+          setDraft({ ...selectedKinds, replicate: checked || undefined })
+        }
+      />
       {isChanged && (
         <Group>
           <Button onClick={() => setSaving(true)}>{t('residentKeys.save')}</Button>
@@ -125,7 +126,9 @@ function KeyKindsForm({ hsm: { residence: savedKinds, keys } }: { hsm: HsmKeys }
 function TokenActions({ hasCopies }: { hasCopies: boolean }) {
   const { t } = useTranslation();
   const can = useCan();
-  const rescan = useAction(() => api.residentKeys.find.mutate(), { invalidates: [trpc.residentKeys] });
+  const rescan = useAction(() => api.residentKeys.find.mutate(), {
+    invalidates: [trpc.residentKeys, trpc.authorities, trpc.status],
+  });
   if (!can('residentKeys.find')) return null;
   const { data } = rescan;
   return (

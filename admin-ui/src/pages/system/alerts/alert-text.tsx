@@ -31,8 +31,8 @@ const REQUIRED_PROCEDURES: Readonly<Record<string, string>> = {
   '/system': 'alarms.channels',
 };
 
-/** Each of these facts of an incident adds a sentence. */
-const DETAIL_FACTS = ['withoutMajority', 'takenOver', 'movedTo', 'repeats'];
+/** Each of these facts adds a sentence. */
+const DETAIL_FACTS = ['withoutMajority', 'takenOver', 'movedTo', 'repeats', 'owners', 'moreOwners', 'joined'];
 
 export function alertText(
   { code, facts }: Pick<Alert, 'code' | 'facts'>,

@@ -142,10 +142,19 @@ const HIDDEN_ON_CLUSTER_PAGE = [
   'possible-doubles',
 ];
 
+/** These are resolved on other pages, but affect a failover. */
+const SHOWN_ON_CLUSTER_PAGE = [
+  'mails-waiting',
+  'gateway-draining',
+  'gateway-stopped',
+  'settings-not-applied',
+  'hsm-key-single',
+  'hsm-key-lost',
+];
+
 /** Whether `sealgate cluster` and the Cluster page show the alert. */
 export function isClusterAlert({ code, page, severity }: Alert): boolean {
   if (code === 'spool-nearly-full') return severity === 'red';
-  if (['mails-waiting', 'gateway-draining', 'gateway-stopped', 'settings-not-applied'].includes(code))
-    return true;
+  if (SHOWN_ON_CLUSTER_PAGE.includes(code)) return true;
   return page === '/cluster' && !HIDDEN_ON_CLUSTER_PAGE.includes(code);
 }

@@ -9,8 +9,10 @@ import { seatUsageWarning } from '#domain/users/seats.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { READER_NOT_STARTED } from '#node/formats/inspection/port.ts';
 import { getMailFlowRole } from '#node/host/supervisor/process-table.ts';
+import { KEY_NOT_IN_HSM_MESSAGE } from '#node/pki/keys/keys-error.ts';
 import { SCAN_PENDING } from '#node/platform/fetch/scanners/port.ts';
 import { conditionAlert, memberAlerts, offlineAlerts } from './cluster-alerts.ts';
+import { hsmKeyAlert } from './hsm-key-alerts.ts';
 import type { GatewayStatus } from './status-types.ts';
 import { webmailAlerts } from './webmail-health.ts';
 
@@ -20,7 +22,14 @@ const QUEUE_OLD_MS = HOUR_MS; // Longer than greylisting lasts (RFC 6647 §5).
 const NAMED_DUPLICATES_MAX = 10; // The status lists more.
 const REVOCATION_FAILED = formatReason(createReason('step.revocation-unknown', { cause: '' })).trim();
 /** The causes of `mails-waiting` that have texts of their own. */
-const WAIT_CAUSES = { reader: READER_NOT_STARTED, revocation: REVOCATION_FAILED, scan: SCAN_PENDING };
+const WAIT_CAUSES = [
+  { context: 'reader', text: READER_NOT_STARTED },
+  { context: 'revocation', text: REVOCATION_FAILED },
+  { context: 'scan', text: SCAN_PENDING },
+  { context: 'key', text: KEY_NOT_IN_HSM_MESSAGE },
+  { context: 'key', text: 'is in an HSM, and no HSM is set up on this gateway' },
+  { context: 'key', text: 'the token has no such private key' },
+];
 
 /** Critical ones first. */
 export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
@@ -62,6 +71,9 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
   if (spool.belowFloor > 0) raise('red', 'mails-below-floor', { count: spool.belowFloor });
   if (spool.undecided > 0) raise('amber', 'mails-held', { count: spool.undecided });
   if (status.undecidedKeys.count > 0) raise('amber', 'keys-undecided', status.undecidedKeys);
+  // A removed gateway does not learn where the cluster's keys are now.
+  const keyRisks = cluster?.condition === 'superseded' ? [] : (status.hsmKeys?.risks ?? []);
+  alerts.push(...keyRisks.map(hsmKeyAlert));
   if (status.cloudDoubt) {
     const { server, problem } = status.cloudDoubt;
     raise('amber', 'cloud-not-proven', { server, problem });
@@ -95,7 +107,7 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
     raise('amber', 'queue-stuck', { count: queue.waiting, hours });
   }
   for (const { reason, mails } of status.line.waits) {
-    const context = Object.entries(WAIT_CAUSES).find(([, text]) => reason.includes(text))?.[0];
+    const context = WAIT_CAUSES.find(({ text }) => reason.includes(text))?.context;
     raise('amber', 'mails-waiting', { count: mails, reason, ...(context && { context }) });
   }
   if (status.line.facts > 0) raise('amber', 'facts-waiting', { count: status.line.facts });

@@ -1,6 +1,7 @@
 /** Procedures for the gateway's health: processes, queues and alerts. */
 
 import { TRPCError } from '@trpc/server';
+import { withoutKeyOwners } from '#node/admin/features/pki/key-availability/key-risks.ts';
 import { queryProcedure, router } from '#node/admin/server/api/trpc.ts';
 import { isClusterAlert } from './cluster-alerts.ts';
 import { countsRequestSchema, TOPIC_PROCEDURES } from './gateway-counts.ts';
@@ -10,11 +11,12 @@ import type { GatewayStatus } from './status-types.ts';
 
 /** Every operator sees the alerts, but not necessarily whose keys and certificates they concern. */
 function withoutOwners(status: GatewayStatus): GatewayStatus {
-  const { undecidedKeys, ending } = status;
+  const { undecidedKeys, ending, hsmKeys } = status;
   const maskAddress = (name: string): string => (name.includes('@') ? '…' : name);
   return {
     ...status,
     undecidedKeys: { ...undecidedKeys, address: maskAddress(undecidedKeys.address) },
+    hsmKeys: hsmKeys && { ...hsmKeys, risks: hsmKeys.risks.map(withoutKeyOwners) },
     ending: ending && { ...ending, name: maskAddress(ending.name) },
   };
 }

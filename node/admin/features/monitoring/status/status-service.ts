@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import type { PdfWait } from '#domain/mail/stages.ts';
 import { isBelowFloor } from '#domain/policy/planning/below-floor.ts';
 import { buildLimitRows } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
+import { loadJudgedKeys } from '#node/admin/features/pki/key-availability/key-availability.ts';
+import { summarizeRisks } from '#node/admin/features/pki/key-availability/key-risks.ts';
 import { createClusterSummary } from '#node/admin/features/system/cluster/cluster-members.ts';
 import { findDirectoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { type AlertSources, collectAlerts } from '#node/admin/server/api/alert-source.ts';
@@ -115,6 +117,7 @@ export function statusService(
         },
         line: withPdfWaits(readPipelineState(layout), quarantineEntries),
         undecidedKeys: { count: undecided.length, address: undecided[0]?.address ?? '' },
+        hsmKeys: hasLedger ? await loadJudgedKeys(deps).then(summarizeRisks, () => null) : null,
         ending: summarizeExpiring(expiries(), Date.now()),
         firstEndsMs: firstExpiries(),
         backupAtMs: deps.models.backups.findLastTested(settings.node)?.begunAt ?? null,

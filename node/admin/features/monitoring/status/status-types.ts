@@ -2,6 +2,7 @@
 
 import type { Seats } from '#domain/users/seats.ts';
 import type { LimitRow } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
+import type { KeyRiskSummary } from '#node/admin/features/pki/key-availability/key-risks.ts';
 import type { ClusterSummary } from '#node/admin/features/system/cluster/cluster-types.ts';
 import type { DirectoryProblem } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
@@ -65,6 +66,8 @@ export interface GatewayStatus {
   readonly line: PipelineState;
   /** Certificates and keys received by email that await an operator's decision. `address` is the owner of the first. */
   readonly undecidedKeys: { readonly count: number; readonly address: string };
+  /** HSM keys that only one gateway can use, or none. Null while the ledger does not respond. */
+  readonly hsmKeys: KeyRiskSummary | null;
   /** Items that expire soon unless an operator acts: their number and the earliest one. */
   readonly ending: { readonly count: number; readonly name: string; readonly endsAtMs: number } | null;
   /** The earliest expiry of each kind, past or future. Excludes external users' certificates and keys. */

@@ -10,6 +10,11 @@ import type { ExportedFile } from '#node/admin/features/pki/certificates/certifi
 import { importCertificate } from '#node/admin/features/pki/certificates/import-certificate.ts';
 import { isTrustedCa } from '#node/admin/features/pki/certificates/known-certificates.ts';
 import { trustCertificate } from '#node/admin/features/pki/certificates/trust-certificate.ts';
+import {
+  type AvailabilityDeps,
+  type KeyAvailability,
+  loadJudgedKeys,
+} from '#node/admin/features/pki/key-availability/key-availability.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type PlainTextCode, quotedText } from '#node/admin/server/api/refusal-text.ts';
@@ -51,6 +56,8 @@ export interface CaRow {
   readonly revoked: boolean;
   /** `away`: the private key is kept offline. */
   readonly key: 'here' | 'away';
+  /** For a key in an HSM, whether gateways have it. With `lost` or `loss-accepted`, the CA can sign nothing. */
+  readonly hsmKey: KeyAvailability | null;
   /** Number of currently valid certificates that it has issued. */
   readonly inUse: number;
   /** The CRL distribution point. */
@@ -97,7 +104,7 @@ export interface PendingAuthorityRequest {
   readonly pem: string;
 }
 
-export interface AuthoritiesDeps extends ServiceDeps {
+export interface AuthoritiesDeps extends AvailabilityDeps {
   readonly ca: CertificateAuthority;
   /** Queries all gateways for the CAs they have seen in mail. */
   readonly queryGateways: QueryGateways;
@@ -293,7 +300,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
 
 const rootKeyOfflineError = (): AdminRefusal => new AdminRefusal('not-allowed', 'ca.rootKeyOffline');
 
-async function listAuthorities(deps: ServiceDeps): Promise<CaRow[]> {
+async function listAuthorities(deps: AvailabilityDeps): Promise<CaRow[]> {
   const { models, ledger } = deps;
   const { state } = await readIssuingCas({ ledger });
   const nowMs = effectiveNowMs(deps);
@@ -305,8 +312,9 @@ async function listAuthorities(deps: ServiceDeps): Promise<CaRow[]> {
   const visibleAuthorities = [...models.cas.listActive()].filter(
     ({ facts }) => !models.certificates.isErased(facts.sha256),
   );
+  const hsmKeys = (await loadJudgedKeys(deps)).keys.filter(({ key }) => key.facts.usage === 'authority');
   return visibleAuthorities.map((authority): CaRow => {
-    const { authorityId, purpose = 'root', sha256, der, notAfter, crlUrl } = authority.facts;
+    const { authorityId, purpose = 'root', keyId, sha256, der, notAfter, crlUrl } = authority.facts;
     const { subject, issuer } = readCertificate(fromBase64Url(der));
     const { crl, isKeyOffline } = authority;
     return {
@@ -319,6 +327,7 @@ async function listAuthorities(deps: ServiceDeps): Promise<CaRow[]> {
       notAfterMs: notAfter,
       revoked: models.certificates.get(sha256)?.status === 'revoked',
       key: isKeyOffline ? 'away' : 'here',
+      hsmKey: hsmKeys.find(({ key }) => key.facts.keyId === keyId)?.availability ?? null,
       inUse: inUse.get(authorityId) ?? 0,
       listUrl: crlUrl,
       list: crl && {

@@ -15,6 +15,7 @@ const storagePolicySchema = z.strictObject({
 });
 
 const keyIds = z.array(z.string().max(128)).min(1).max(100);
+const select = z.array(z.string().max(400)).min(1).max(100);
 const force = z.boolean().default(false);
 const irreversibleChange = mutationProcedure({
   access: 'authorities',
@@ -37,7 +38,7 @@ export const hsmKeysRouter = router({
     .input(
       z.strictObject({
         step: z.enum(['import', 'erase']),
-        select: z.array(z.string().max(400)).min(1).max(100),
+        select,
         force,
       }),
     )
@@ -48,6 +49,10 @@ export const hsmKeysRouter = router({
   eraseCopies: irreversibleChange
     .input(z.strictObject({ keyIds, force, reason }))
     .mutation(forwardTo((services) => services.hsmKeys.eraseCopies)),
+  /** Accepts that the selected keys exist on one gateway only, or that they are lost, or withdraws that. */
+  accept: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ select, decision: z.enum(['single', 'lost', 'withdraw']), reason }))
+    .mutation(forwardTo((services) => services.hsmKeys.accept)),
   choose: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(storagePolicySchema)
     .mutation(forwardTo((services) => services.hsmKeys.setStoragePolicy)),

@@ -3,21 +3,28 @@
  * never leaves its HSM, and the "residence" says which new keys are generated there.
  */
 
+import type { AcceptedKeyRisks } from '#domain/pki/keys/accepted-key-risks.ts';
 import type { KeyUsage } from '#domain/pki/keys/key-record.ts';
-import type { KeyStoragePolicy } from '#domain/pki/keys/key-storage-policy.ts';
+import type { HsmKeyKind, KeyStoragePolicy } from '#domain/pki/keys/key-storage-policy.ts';
+import {
+  type JudgedKey,
+  type KeyAvailability,
+  kindOf,
+  loadJudgedKeys,
+} from '#node/admin/features/pki/key-availability/key-availability.ts';
+import { findKeyLoss, type KeyLoss } from '#node/admin/features/pki/key-availability/key-risks.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { listKeyHoldingGateways } from '#node/admin/server/api/other-gateways.ts';
 import { awaitReadModels, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { readKeyStoragePolicy } from '#node/pki/ca/generate-key.ts';
 import type { HsmKeyUsage } from '#node/pki/keys/port.ts';
-import type { OwnKey } from '#projections/own-keys.ts';
+import { type AcceptanceRequest, acceptRisks } from './accept-risks.ts';
 import { createHandleReconciler, type HandleCheckResult } from './find-handles.ts';
 import {
   eraseCopies,
   findSealedCopies,
   importKeys,
-  isSuperseded,
   ownerName,
   planErasure,
   planImport,
@@ -31,6 +38,7 @@ export interface HsmKeyRow {
   readonly owner: string;
   readonly technology: 'smime' | 'openpgp';
   readonly usage: KeyUsage;
+  readonly kind: HsmKeyKind;
   readonly status: 'active' | 'retired' | 'revoked';
   /** Names of the gateways whose HSM has the key. Empty if they were removed or now use other tokens. */
   readonly gateways: readonly string[];
@@ -38,6 +46,10 @@ export interface HsmKeyRow {
   readonly tokens: number;
   /** The key was moved into the HSM, and its encrypted copy in the event log has not been erased. */
   readonly sealedCopy: boolean;
+  /** Its token can wrap it for the tokens that the security officer trusts. */
+  readonly wrappable: boolean;
+  /** Whether the key survives the loss of a gateway. `single` and `lost` raise an alert. */
+  readonly availability: KeyAvailability;
 }
 
 export interface HsmKeysOverview {
@@ -46,6 +58,8 @@ export interface HsmKeysOverview {
   /** Whether this gateway has an HSM configured. */
   readonly hasHsm: boolean;
   readonly keys: readonly HsmKeyRow[];
+  /** The keys that an operator allows to exist on one gateway only, or has given up. */
+  readonly accepted: AcceptedKeyRisks;
   /** Usage statistics, with gateways by name. Null while the `keys` process does not respond. */
   readonly use: HsmKeyUsage | null;
 }
@@ -55,7 +69,8 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
   const hasHsm = settings.hsm !== undefined;
   return {
     async read(): Promise<HsmKeysOverview> {
-      const names = new Map((await listKeyHoldingGateways(deps)).map(({ node, name }) => [node, name]));
+      const judged = await loadJudgedKeys(deps);
+      const names = new Map(judged.gateways.map(({ node, name }) => [node, name]));
       const usage = deps.pastView ? null : await keys.hsmKeyUsage({}).catch(() => null);
       const requests = usage?.asked.map((request) => ({
         ...request,
@@ -65,7 +80,8 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
       return {
         residence: await readKeyStoragePolicy(deps),
         hasHsm,
-        keys: [...models.ownKeys.all()].flatMap((key) => toRows(key, names, keysWithCopy.has(key))),
+        keys: judged.keys.map((item) => toRow(item, keysWithCopy.has(item.key))),
+        accepted: models.keyRisks.accepted,
         use: usage && { ...usage, asked: requests ?? [] },
       };
     },
@@ -91,28 +107,28 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
       await awaitReadModels(deps);
       return eraseCopies(deps, keyIds, { force, gateways: await listKeyHoldingGateways(deps) }, actor);
     },
+    accept: (request: AcceptanceRequest, actor: Actor) => acceptRisks(deps, request, actor),
+    /** `members` are names or node IDs. */
+    async findLoss({ members }: { members: readonly string[] }): Promise<KeyLoss> {
+      return findKeyLoss(await loadJudgedKeys(deps), members);
+    },
     setStoragePolicy: (request: StorageChoiceRequest, actor: Actor) => setStoragePolicy(deps, request, actor),
   };
 }
 
-/** `names` maps the current cluster members to their names. */
-function toRows(key: OwnKey, names: ReadonlyMap<string, string>, sealedCopy: boolean): HsmKeyRow[] {
+function toRow({ key, holders, availability }: JudgedKey, sealedCopy: boolean): HsmKeyRow {
   const { facts, status } = key;
-  const { keyId, usage, resident } = facts;
-  if (!resident || isSuperseded(key)) return [];
-  const handles = Object.entries(resident).filter(([node]) => names.has(node));
-  const gateways = handles.map(([node]) => names.get(node)!).sort();
-  const tokens = new Set(handles.map(([, uri]) => uri)).size;
-  return [
-    {
-      keyId,
-      owner: ownerName(facts),
-      technology: facts.technology,
-      usage,
-      status,
-      gateways,
-      tokens,
-      sealedCopy,
-    },
-  ];
+  return {
+    keyId: facts.keyId,
+    owner: ownerName(facts),
+    technology: facts.technology,
+    usage: facts.usage,
+    kind: kindOf(facts),
+    status,
+    gateways: holders.map(({ name }) => name).sort(),
+    tokens: new Set(holders.map(({ node }) => facts.resident?.[node])).size,
+    sealedCopy,
+    wrappable: facts.wrappable ?? false,
+    availability,
+  };
 }

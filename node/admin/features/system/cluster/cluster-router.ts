@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { requireInlineApproval } from '#node/admin/features/access/approvals/require-approval.ts';
+import { withoutKeyOwners } from '#node/admin/features/pki/key-availability/key-risks.ts';
 import { defineExposure } from '#node/admin/server/api/exposure.ts';
 import { secretDisclosure } from '#node/admin/server/api/procedure-meta.ts';
 import {
@@ -90,6 +91,14 @@ export const clusterRouter = router({
   switchover: changeCluster
     .input(z.strictObject({ member: member.optional(), reason: optionalReason }))
     .mutation(forwardTo((services) => services.cluster.switchover)),
+  /** The HSM keys that only these members have. Needs no majority. */
+  keyLoss: readCluster
+    .input(z.strictObject({ members: z.array(member).min(1).max(100) }))
+    .query(async ({ ctx, input }) => {
+      const loss = await ctx.services.hsmKeys.findLoss(input);
+      if (ctx.caller?.procedures.has('certificates.list')) return loss;
+      return { ...loss, lost: withoutKeyOwners(loss.lost), sealed: withoutKeyOwners(loss.sealed) };
+    }),
   recoverPlan: readCluster.query(({ ctx }) => ctx.services.cluster.recoverPlan()),
   recover: mutationProcedure({
     access: 'cluster',

@@ -24,6 +24,8 @@ const BLOCKING_ALERTS: readonly string[] = [
   'settings-differ',
   'settings-not-applied',
   'certificate-not-installed',
+  'hsm-key-single',
+  'hsm-key-lost',
   'address-unheld',
   'address-twice',
   'address-no-interface',
@@ -73,6 +75,7 @@ export function buildDrillFacts(
   const isStandby = status.cluster?.members.find(({ isSelf }) => isSelf)?.role === 'standby';
   const problems = {
     unhealthy: !isHealthy && alerts.length === 0,
+    'keys-pending': status.hsmKeys === null || status.hsmKeys.pending > 0,
     'no-copies': settings.spool.shadow === 'off',
     'no-takeover': isStandby && settings.cluster.takeoverAfterMs === 'never',
     'not-offline': isStandby && !worksOffline,

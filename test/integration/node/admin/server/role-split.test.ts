@@ -145,7 +145,7 @@ it('ends the kept permissions when it is confirmed, for tokens too', async () =>
   assert.ok(!(await rightsOf('token')).procedures.has('certificates.createKeys'));
   const { procedures } = await rightsOf('ulla');
   const reserved = `certificates.exportPrivate certificates.recover authorities.decide authorities.createIssuing publicRoots.decide
-    issuers.set residentKeys.choose keySearch.set certificates.chooseFirstUse discovery.configure timeStamps.set`;
+    issuers.set residentKeys.choose residentKeys.accept keySearch.set certificates.chooseFirstUse discovery.configure timeStamps.set`;
   assert.deepEqual(
     reserved.split(/\s+/).filter((name) => procedures.has(name)),
     [],

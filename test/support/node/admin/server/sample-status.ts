@@ -24,6 +24,7 @@ export const healthy: GatewayStatus = {
     damagedAt: null,
     notice: '',
   },
+  hsmKeys: { risks: [], pending: 0 },
   undecidedKeys: { count: 0, address: '' },
   hsm: null,
   cloudDoubt: null,

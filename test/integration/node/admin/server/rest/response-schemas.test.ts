@@ -144,6 +144,8 @@ const calls = (): Readonly<Record<string, object>> => ({
   'pdf.pair': pair,
   'queue.actOnHeld': { act: 'release', holdIds: [ids.held], reason },
 
+  'cluster.keyLoss': { members: ['gateway-2'] },
+  'residentKeys.accept': { select: ['all'], decision: 'single', reason },
   'residentKeys.find': {},
   'residentKeys.importKeys': { keyIds: [ids.key], reason },
   'residentKeys.eraseCopies': { keyIds: [ids.key], reason },

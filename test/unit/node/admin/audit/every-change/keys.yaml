@@ -109,6 +109,8 @@ key/k2:
   - KeySecretErased: {}
 company-key:
   - CompanyKeyChosen: { keyId: k2 }
+accepted-key-risks:
+  - AcceptedKeyRisksSet: { kinds: [signing], keyIds: [k2], lostKeyIds: [] }
 key-residence:
   - KeyResidenceChosen: { authorities: true, signing: false, decryption: false, dkim: false }
   - KeyResidenceChosen:

@@ -1,0 +1,99 @@
+/** Records, or withdraws, an operator's acceptance of HSM keys that only one gateway has, or that are lost. */
+import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
+import {
+  ACCEPTED_KEYS_MAX,
+  type AcceptedKeyRisks,
+  acceptedKeyRisksSetting,
+} from '#domain/pki/keys/accepted-key-risks.ts';
+import { HSM_KEY_KINDS } from '#domain/pki/keys/key-storage-policy.ts';
+import {
+  type AvailabilityDeps,
+  type JudgedKey,
+  type JudgedKeys,
+  loadJudgedKeys,
+} from '#node/admin/features/pki/key-availability/key-availability.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { awaitReadModels, recordSetting } from '#node/admin/server/api/service-deps.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { ownerName, selectKeys } from './import-keys.ts';
+
+export interface AcceptanceRequest {
+  /** The terms of `hsm import`. */
+  readonly select: readonly string[];
+  /** `single`: the keys may exist on one gateway only. `lost`: they are lost for good. `withdraw`: neither. */
+  readonly decision: 'single' | 'lost' | 'withdraw';
+}
+
+export interface AcceptanceResult {
+  readonly accepted: AcceptedKeyRisks;
+  /** The number of keys that still raise an alert, or soon will. */
+  readonly atRisk: number;
+}
+
+export async function acceptRisks(
+  deps: AvailabilityDeps,
+  request: AcceptanceRequest,
+  actor: Actor,
+): Promise<AcceptanceResult> {
+  await awaitReadModels(deps);
+  const accepted = planAcceptance(deps.models, await loadJudgedKeys(deps), request);
+  await recordSetting(deps, acceptedKeyRisksSetting, accepted, actor);
+  const { keys } = await loadJudgedKeys(deps);
+  return {
+    accepted: deps.models.keyRisks.accepted,
+    atRisk: keys.filter(({ availability }) => ['pending', 'single', 'lost'].includes(availability)).length,
+  };
+}
+
+/** The setting's new value. Throws AdminRefusal. */
+export function planAcceptance(
+  models: ReadModels,
+  judged: JudgedKeys,
+  { select, decision }: AcceptanceRequest,
+): AcceptedKeyRisks {
+  const terms = select.map((term) => term.toLowerCase());
+  const kinds = HSM_KEY_KINDS.filter((kind) => terms.includes(kind) || terms.includes('all'));
+  const findKeys = (someTerms: readonly string[]): JudgedKey[] => {
+    const selected = new Set(selectKeys(models, someTerms));
+    return judged.keys.filter(({ key }) => selected.has(key));
+  };
+  const current = models.keyRisks.accepted;
+  // The IDs of erased keys and of superseded records drop out.
+  const known = new Set(toIds(judged.keys));
+  if (decision === 'withdraw') for (const keyId of toIds(findKeys(terms))) known.delete(keyId);
+  const keyIds = current.keyIds.filter((keyId) => known.has(keyId));
+  const lostKeyIds = current.lostKeyIds.filter((keyId) => known.has(keyId));
+  if (decision === 'withdraw')
+    return { kinds: current.kinds.filter((kind) => !kinds.includes(kind)), keyIds, lostKeyIds };
+  if (decision === 'lost') {
+    const lost = requireAcceptableLosses(judged, findKeys(terms));
+    return requireFit({ kinds: current.kinds, keyIds, lostKeyIds: [...lostKeyIds, ...toIds(lost)] });
+  }
+  const otherTerms = terms.filter((term) => term !== 'all' && !kinds.some((kind) => kind === term));
+  const named = findKeys(otherTerms).filter(({ holders }) => holders.length > 0);
+  if (kinds.length === 0 && named.length === 0) throw new AdminRefusal('not-allowed', 'hsm.nothingToAccept');
+  return requireFit({
+    kinds: [...current.kinds, ...kinds],
+    keyIds: [...keyIds, ...toIds(named)],
+    lostKeyIds,
+  });
+}
+
+const toIds = (keys: readonly JudgedKey[]): string[] => keys.map(({ key }) => key.facts.keyId);
+
+/** Mail keeps waiting for a lost key until it is replaced. The root's key is the exception, since no mail needs it. */
+function requireAcceptableLosses({ useOf }: JudgedKeys, selected: readonly JudgedKey[]): JudgedKey[] {
+  const lost = selected.filter(
+    ({ availability }) => availability === 'lost' || availability === 'loss-accepted',
+  );
+  if (lost.length === 0) throw new AdminRefusal('not-allowed', 'hsm.noneLost');
+  const inUse = lost.find(({ key }) => useOf(key) === 'current' && ownerName(key.facts) !== ROOT_CA_ID);
+  if (inUse) throw new AdminRefusal('not-allowed', 'hsm.lostInUse', { owner: ownerName(inUse.key.facts) });
+  return lost;
+}
+
+function requireFit(accepted: AcceptedKeyRisks): AcceptedKeyRisks {
+  if (new Set(accepted.keyIds).size + new Set(accepted.lostKeyIds).size > ACCEPTED_KEYS_MAX)
+    throw new AdminRefusal('not-allowed', 'hsm.tooManyAccepted', { limit: ACCEPTED_KEYS_MAX });
+  return accepted;
+}

@@ -1,0 +1,52 @@
+/** What a private key is still needed for. Only users' keys are retired in their records; the others' owners decide. Pure. */
+import type { Instant } from '#domain/kernel/decider.ts';
+import { listSmimeKeys } from '#domain/users/user.ts';
+import { listCertifiedKeys } from '#node/pki/ca/certified-keys.ts';
+import type { OwnKey } from '#projections/own-keys.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+/** `current`: new mail or certificates need it. `old`: it only decrypts old mail, or signs the CRLs of a replaced CA. */
+export type KeyUse = 'current' | 'old' | 'none';
+
+export function createKeyUseLookup(models: ReadModels, nowMs: Instant): (key: OwnKey) => KeyUse {
+  const caKeys = listCaKeyUses(models, nowMs);
+  const abandonedDkimKeys = new Set(listAbandonedDkimKeys(models));
+  return (key) => {
+    const { keyId, owner, usage, technology } = key.facts;
+    if (owner.kind === 'person') {
+      if (isUserKeyCurrent(models, key, owner.address, nowMs)) return 'current';
+      return usage === 'sign' ? 'none' : 'old';
+    }
+    if (usage === 'authority' && technology === 'smime') return caKeys.get(keyId) ?? 'none';
+    return key.status === 'active' && !abandonedDkimKeys.has(keyId) ? 'current' : 'none';
+  };
+}
+
+/** An imported key, or that of a user who has left, stays active after its certificates have ended. */
+function isUserKeyCurrent(models: ReadModels, key: OwnKey, address: string, nowMs: Instant): boolean {
+  if (key.status !== 'active') return false;
+  if (key.facts.technology === 'openpgp') return true;
+  const assigned = models.users.findEnrolled(address)?.smime;
+  if (assigned && listSmimeKeys(assigned).some(({ keyId }) => keyId === key.facts.keyId)) return true;
+  const certified = listCertifiedKeys(models, address).filter((item) => item.key === key);
+  return (
+    certified.length === 0 || // Its certificate may have been requested.
+    certified.some(({ certificate }) => certificate.status === 'known' && certificate.facts.notAfter >= nowMs)
+  );
+}
+
+/** By key ID. The newest CA of each purpose issues. */
+function listCaKeyUses({ cas, certificates }: ReadModels, nowMs: Instant): Map<string, KeyUse> {
+  const all = [...cas.listActive()].map(({ facts }) => facts);
+  const newestByPurpose = new Map(all.map((ca) => [ca.purpose, ca]));
+  const valid = all.filter(
+    ({ sha256, notAfter }) => notAfter >= nowMs && certificates.get(sha256)?.status !== 'revoked',
+  );
+  return new Map(valid.map((ca) => [ca.keyId, newestByPurpose.get(ca.purpose) === ca ? 'current' : 'old']));
+}
+
+const listAbandonedDkimKeys = ({ dkim }: ReadModels): string[] =>
+  [...dkim.all()]
+    .flatMap(([, keySets]) => keySets)
+    .filter(({ status }) => status === 'former' || status === 'revoked')
+    .flatMap(({ keys }) => keys.map(({ keyId }) => keyId));

@@ -1,0 +1,326 @@
+/** Which HSM keys are at risk, and what the alerts, the drill and the preview of a removal make of that. */
+import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
+import { describe, it } from 'node:test';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { ACCEPTED_KEYS_MAX, type AcceptedKeyRisks } from '#domain/pki/keys/accepted-key-risks.ts';
+import type { KeyDetails } from '#domain/pki/keys/key-record.ts';
+import { isClusterAlert } from '#node/admin/features/monitoring/status/cluster-alerts.ts';
+import { isReady, statusAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
+import { type AcceptanceRequest, planAcceptance } from '#node/admin/features/pki/hsm-keys/accept-risks.ts';
+import { judgeKeys } from '#node/admin/features/pki/key-availability/key-availability.ts';
+import { findKeyLoss, summarizeRisks } from '#node/admin/features/pki/key-availability/key-risks.ts';
+import { buildDrillFacts } from '#node/admin/features/system/drill/drill-facts.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { healthy } from '#test/support/node/admin/server/sample-status.ts';
+import { certificateImported, recorded, type TestEvent } from '#test/support/projections/history.ts';
+
+const NOW = 100 * DAY_MS;
+const ANNA = 'anna@example.org';
+const SETTINGS = settingsSchema.parse({});
+const SEALED = { subject: 'import/k', ciphertext: 'AA' } as KeyDetails['secret'];
+
+const on = (...nodes: string[]) => Object.fromEntries(nodes.map((node) => [node, 'pkcs11:token=shared']));
+
+/** By default a signing key of Anna's that only gateway `a` has. */
+const key = (keyId: string, change: Partial<KeyDetails> = {}, at = 1): TestEvent => ({
+  key: keyId,
+  event: {
+    type: 'KeyGenerated',
+    keyId,
+    technology: 'smime',
+    usage: 'sign',
+    owner: { kind: 'person', address: ANNA },
+    publicKey: 'MAA',
+    resident: on('a'),
+    ...change,
+    at,
+  },
+});
+const retired = (keyId: string): TestEvent => ({ key: keyId, event: { type: 'KeyRetired', at: 2 } });
+const revoked = (keyId: string): TestEvent => ({
+  key: keyId,
+  event: { type: 'KeyRevoked', reason: 'compromised', at: 2 },
+});
+const accepted = (change: Partial<AcceptedKeyRisks>): TestEvent => ({
+  keyRisks: true,
+  event: { type: 'AcceptedKeyRisksSet', kinds: [], keyIds: [], lostKeyIds: [], ...change, at: 3 },
+});
+
+function ca(authorityId: string, notAfter: number, resident = on('a')): TestEvent[] {
+  const certificate = { der: 'MAA', sha256: authorityId, subject: '', crlUrl: '', notAfter };
+  return [
+    key(authorityId, { usage: 'authority', owner: { kind: 'authority', id: authorityId }, resident }),
+    {
+      authority: authorityId,
+      event: {
+        type: 'AuthorityCreated',
+        authorityId,
+        purpose: 'people',
+        keyId: authorityId,
+        ...certificate,
+        at: 1,
+      },
+    },
+  ];
+}
+
+/** Gateways by node ID, with the time of their admission. */
+function judge(events: readonly TestEvent[], members: Record<string, number> = { a: 1, b: 1 }) {
+  const authority = { series: 1, certificate: 'Z3c' };
+  const authorities = { gateway: authority, peer: authority, client: authority };
+  const details = { publicKey: '', nodeKey: '', site: '', peerAddress: '', etcdClient: '', etcdPeer: '' };
+  const cluster: TestEvent[] = [
+    {
+      cluster: true,
+      event: { type: 'ClusterFormed', clusterId: 'c', generation: 1, founder: 'a', authorities, at: 1 },
+    },
+    ...Object.entries(members).map(
+      ([node, at]): TestEvent => ({
+        cluster: true,
+        event: { type: 'GatewayAdmitted', node, name: `gw-${node}`, role: 'voter', ...details, at },
+      }),
+    ),
+  ];
+  const models = new ReadModels();
+  for (const event of recorded(...cluster)) models.applyProvisional(event);
+  for (const event of events) models.applyProvisional(recorded(event)[0]!);
+  const judged = judgeKeys(models, models.gateways.members, NOW);
+  const status = { ...healthy, hsmKeys: summarizeRisks(judged) };
+  const { obstacles } = buildDrillFacts(SETTINGS, status, { rows: [] } as never, true);
+  return {
+    judged,
+    status,
+    states: Object.fromEntries(judged.keys.map((item) => [item.key.facts.keyId, item.availability])),
+    alerts: statusAlerts(status, NOW),
+    // The sample status has no cluster.
+    obstacles: obstacles
+      .filter(({ code }) => code !== 'unhealthy')
+      .map(({ code, params }) => params.alert ?? code),
+    plan: (decision: AcceptanceRequest['decision'], ...select: string[]) =>
+      planAcceptance(models, judged, { decision, select }),
+  };
+}
+
+describe('the availability of an HSM key', () => {
+  it('is fine on two gateways that share a token, and on the only gateway', () => {
+    for (const { alerts, obstacles } of [
+      judge([key('k', { resident: on('a', 'b') })]),
+      judge([key('k')], { a: 1 }),
+    ])
+      assert.deepEqual([alerts, obstacles], [[], []]);
+  });
+
+  it('counts only current members', () => {
+    const events = [
+      key('single', { resident: on('a', 'removed') }),
+      key('lost', { resident: on('removed') }),
+    ];
+    assert.deepEqual(judge(events).states, { single: 'single', lost: 'lost' });
+    assert.deepEqual(judge(events, { a: 1 }).states, { single: 'available', lost: 'lost' });
+  });
+
+  it('matters for an old key only if it decrypts', () => {
+    const { states } = judge(
+      [
+        [key('retired'), retired('retired'), key('revoked', { resident: {} }), revoked('revoked')],
+        [key('decrypts', { usage: 'encrypt' }), retired('decrypts')],
+        [key('both', { usage: 'both', resident: {} }), revoked('both')],
+        [key('superseded', { usage: 'both', technology: 'openpgp' }), retired('superseded')],
+      ].flat(),
+    );
+    assert.deepEqual(states, { retired: 'unused', revoked: 'unused', decrypts: 'single', both: 'lost' });
+  });
+
+  it('matters for a signing key that stays active until its certificates have expired', () => {
+    const publicKeySha256 = hash('sha256', fromBase64Url('MAA'));
+    const until = (notAfter: number) =>
+      judge([
+        key('k'),
+        certificateImported('c', { addresses: [ANNA], publicKeySha256, notAfter }, 'operator'),
+      ]);
+    assert.deepEqual([until(NOW + 1).states.k, until(NOW - 1).states.k], ['single', 'unused']);
+  });
+
+  it('matters for a replaced CA until it expires', () => {
+    const { states, status } = judge([
+      ...ca('expired', NOW - 1),
+      ...ca('old', NOW + 1),
+      ...ca('new', NOW + 1),
+    ]);
+    assert.deepEqual(states, { expired: 'unused', old: 'single', new: 'single' });
+    assert.deepEqual(
+      status.hsmKeys.risks.map(({ kind, owners }) => `${kind} ${owners}`),
+      ['old old', 'current new'],
+    );
+  });
+
+  it('matters for a DKIM key until another one signs', () => {
+    const dkim = (name: string, signs: boolean): TestEvent[] => {
+      const keys = [{ algorithm: 'rsa-sha256', selector: name, keyId: name, publicKey: 'MAA' }] as const;
+      const begun: TestEvent = { dkimOf: 'example.org', event: { type: 'DkimSigningBegun', name, at: 1 } };
+      return [
+        key(name, { owner: { kind: 'authority', id: 'dkim-example.org' } }),
+        { dkimOf: 'example.org', event: { type: 'DkimKeysMade', name, keys, at: 1 } },
+        ...(signs ? [begun] : []),
+      ];
+    };
+    const { states } = judge([...dkim('former', true), ...dkim('signing', true), ...dkim('next', false)]);
+    assert.deepEqual(states, { former: 'unused', signing: 'single', next: 'single' });
+  });
+});
+
+describe('the alerts about HSM keys', () => {
+  it('name the remedy for each case, show on the Cluster page and stop the drill, but not mail', () => {
+    const cases: [events: TestEvent[], severity: string, remedy: RegExp][] = [
+      [[key('k', { wrappable: true })], 'amber', /sealgate hsm trust on gw-a/],
+      [[key('k')], 'amber', /token of gw-a.*--replicate, then sealgate hsm replace-keys.*hsm accept/],
+      [[key('k', { secret: SEALED })], 'amber', /sealed copy/],
+      [
+        [key('k', { secret: SEALED }), { key: 'k', event: { type: 'KeySecretErased', at: 2 } }],
+        'amber',
+        /replace-keys/,
+      ],
+      [[key('k', { usage: 'encrypt' }), retired('k')], 'amber', /Back up that token.*hsm accept/],
+      [[key('k', { resident: {}, wrappable: true })], 'red', /Restore the token.*hsm replace-keys/],
+      [[key('k', { resident: {}, secret: SEALED })], 'red', /sealed copy.*hsm find-keys/],
+      [[key('k', { resident: {}, usage: 'encrypt' }), retired('k')], 'amber', /hsm accept with --lost/],
+    ];
+    for (const [events, severity, remedy] of cases) {
+      const { alerts, obstacles, status } = judge(events);
+      const alert = alerts[0] ?? assert.fail(String(remedy));
+      assert.match(alert.sentence, remedy);
+      assert.match(alert.sentence, /Affected: anna@example\.org\./);
+      assert.deepEqual([alert.severity, alert.isEcho, isClusterAlert(alert)], [severity, undefined, true]);
+      assert.deepEqual([obstacles, isReady(status)], [[alert.code], true]);
+    }
+  });
+
+  it('name three owners and count the others', () => {
+    const keys = ['a', 'a', 'b', 'c', 'd', 'e'].map((name, index) =>
+      key(`k${index}`, { owner: { kind: 'person', address: `${name}@x.example` } }),
+    );
+    assert.match(
+      judge(keys).alerts[0]!.sentence,
+      /6 HSM keys\. Affected: a@x.example, b@x.example, c@x.example\. 2 other owners/,
+    );
+  });
+
+  it('wait for the others to find a key that was just generated or moved, and so does the drill', () => {
+    const moved = (at: number): TestEvent[] => [
+      { key: 'k', event: { ...key('k', { secret: SEALED }).event, resident: undefined } as never },
+      { key: 'k', event: { type: 'KeyMovedToHsm', gateway: 'a', uri: 'u', at } },
+    ];
+    for (const events of [[key('k', {}, NOW - 5_000)], moved(NOW - 5_000)]) {
+      const { alerts, obstacles } = judge(events);
+      assert.deepEqual([alerts, obstacles], [[], ['keys-pending']]);
+    }
+    for (const events of [
+      [key('k', {}, NOW - MINUTE_MS)],
+      [key('k', {}, NOW + DAY_MS)],
+      moved(NOW - MINUTE_MS),
+    ])
+      assert.equal(judge(events).states.k, 'single');
+  });
+
+  it('are shown but not sent while the only gateway that lacks the keys has just joined', () => {
+    const events = [key('k', { wrappable: true })];
+    const { alerts, obstacles } = judge(events, { a: 1, b: NOW - MINUTE_MS });
+    assert.deepEqual([alerts[0]?.isEcho, obstacles], [true, ['hsm-key-single']]);
+    assert.match(alerts[0]!.sentence, /on their way to gw-b/);
+    for (const members of [
+      { a: 1, b: NOW - 20 * MINUTE_MS },
+      { a: 1, b: 1, c: NOW },
+    ] as Record<string, number>[])
+      assert.deepEqual(
+        judge(events, members).alerts.map(({ isEcho }) => isEcho),
+        [undefined],
+      );
+  });
+
+  it('do not promise that mail for a lost key resumes by itself', () => {
+    const sentence = (reason: string) =>
+      statusAlerts({ ...healthy, line: { ...healthy.line, waits: [{ reason, mails: 1 }] } }, NOW)[0]!
+        .sentence;
+    const prefix = 'the key is in the HSM of another gateway';
+    assert.match(sentence(`${prefix}: no gateway has a token with it`), /Restore its token.*replace-keys/);
+    assert.match(sentence(`${prefix}: gw-b: timeout`), /resumes automatically/);
+  });
+});
+
+describe('the acceptance of a risk', () => {
+  it('covers named keys, and the keys of a kind that cannot be wrapped, but never their loss', () => {
+    const { states } = judge([
+      accepted({ kinds: ['signing'], keyIds: ['named', 'named-lost'] }),
+      key('of-kind'),
+      key('wrappable', { wrappable: true }),
+      key('openpgp', { technology: 'openpgp' }),
+      key('named', { usage: 'encrypt', wrappable: true }),
+      key('named-lost', { resident: {} }),
+    ]);
+    assert.deepEqual(states, {
+      'of-kind': 'accepted',
+      wrappable: 'single',
+      openpgp: 'single',
+      named: 'accepted',
+      'named-lost': 'lost',
+    });
+    const { alerts, obstacles } = judge([accepted({ kinds: ['signing'] }), key('k', {}, NOW)]);
+    assert.deepEqual([alerts, obstacles], [[], []]);
+  });
+
+  it('records kinds and key IDs instead of addresses, and can be withdrawn', () => {
+    const before = { kinds: ['dkim', 'signing'], keyIds: ['erased', 'k'], lostKeyIds: [] } as const;
+    assert.deepEqual(judge([key('k')]).plan('single', ANNA, 'DKIM'), {
+      ...before,
+      kinds: ['dkim'],
+      keyIds: ['k'],
+    });
+    const { plan } = judge([key('k'), accepted(before)]);
+    assert.deepEqual(plan('withdraw', 'dkim'), { ...before, kinds: ['signing'], keyIds: ['k'] });
+    assert.deepEqual(plan('withdraw', 'all'), { kinds: [], keyIds: [], lostKeyIds: [] });
+    assert.throws(() => plan('single', 'nobody@example.org'), /is not a key or an owner/);
+    assert.throws(() => plan('single', 'imported'), /None of these keys is in the HSM/);
+  });
+
+  it('applies to a loss only once the key has been replaced', () => {
+    const lost = key('k', { usage: 'encrypt', resident: {} });
+    assert.throws(() => judge([lost]).plan('lost', 'all'), /anna@example.org is still in use/);
+    assert.throws(() => judge([key('k')]).plan('lost', 'all'), /None of these keys is lost/);
+    const value = judge([lost, retired('k')]).plan('lost', 'all');
+    assert.deepEqual(judge([lost, retired('k'), accepted(value)]).alerts, []);
+  });
+
+  it('is refused if it would not fit into an event', () => {
+    const keys = Array.from({ length: ACCEPTED_KEYS_MAX + 1 }, (_, index) =>
+      key(`k${index}`, { owner: { kind: 'authority', id: 'many' } }),
+    );
+    assert.throws(() => judge(keys).plan('single', 'many'), /At most 20000/);
+  });
+});
+
+it('names the keys that only the leaving gateways have, even accepted and new ones', () => {
+  const { judged } = judge(
+    [
+      accepted({ keyIds: ['accepted'] }),
+      key('accepted'),
+      key('new', {}, NOW),
+      key('sealed', { secret: SEALED }),
+      key('twice', { resident: on('a', 'b') }),
+      key('already-lost', { resident: {} }),
+      key('unused'),
+      retired('unused'),
+    ],
+    { a: 1, b: 1, c: 1 },
+  );
+  const counts = (...leaving: string[]) => {
+    const { hasKeys, lost, sealed } = findKeyLoss(judged, leaving);
+    return [hasKeys, lost.count, sealed.count];
+  };
+  assert.deepEqual(counts('gw-a'), [true, 2, 1]);
+  assert.deepEqual(counts('a', 'b'), [true, 3, 1]);
+  assert.deepEqual(counts('b'), [true, 0, 0]);
+  assert.deepEqual(counts('c'), [false, 0, 0]);
+});
