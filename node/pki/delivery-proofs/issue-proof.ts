@@ -71,11 +71,10 @@ function buildFileName({ statement, language }: ProofRequest, signedStatement: U
 }
 
 function selectCa({ models, keys }: ProofPorts, atMs: number): ProofCa {
-  const chain = findProofCaChain(models, atMs);
-  const [ca] = chain;
+  const [ca, ...issuers] = findProofCaChain(models, atMs);
   if (!ca) throw new Error("no CA under the gateway's own root can sign a proof of delivery");
   return {
-    chain: chain.map(toCertificate),
+    chain: [toCertificate(ca), ...issuers.map(toCertificate)],
     sign: (scheme, tbs) => keys.sign({ keyId: ca.facts.keyId, scheme, tbs }),
   };
 }
