@@ -14,7 +14,7 @@ import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts'
 import { chooseFor } from './member-menu.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
-const SINGLE = '1 HSM key is available on only one gateway';
+const SINGLE = 'Only one gateway can use 1 HSM key';
 let stage: PageStage;
 let page: Page;
 let web: RunningWeb;

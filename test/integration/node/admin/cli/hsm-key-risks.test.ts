@@ -35,7 +35,7 @@ it('reports a key that only one gateway has, in the status of the gateway and of
     const { code, out } = await run(command);
     assert.match(
       out,
-      /! {2}1 HSM key is available on only one gateway\. Affected: carl@example\.org\..*token of gw-2/,
+      /! {2}Only one gateway can use 1 HSM key\. Affected: carl@example\.org\..*token of gw-2/,
     );
     assert.equal(code, 1);
   }

@@ -204,7 +204,7 @@ describe('the alerts about HSM keys', () => {
     );
     assert.match(
       judge(keys).alerts[0]!.sentence,
-      /^6 HSM keys .*\. Affected: a@x.example, b@x.example, c@x.example\. 2 other owners/,
+      /6 HSM keys\. Affected: a@x.example, b@x.example, c@x.example\. 2 other owners/,
     );
   });
 
