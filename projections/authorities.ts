@@ -8,8 +8,9 @@ import {
   type RevokedSerial,
   revokedEntries,
 } from '#domain/pki/certificates/certificate-authority.ts';
+import { ISSUING_STREAM, type IssuingCas, issuingDecider } from '#domain/pki/certificates/issuing.ts';
 import { type TrustAnchor, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
-import { CategoryProjection } from './folds.ts';
+import { CategoryProjection, evolve } from './folds.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 
 export type ActiveCa = Extract<CertificateAuthority, { status: 'active' }>;
@@ -23,16 +24,20 @@ interface SavedAuthorities {
     readonly revoked: readonly RevokedSerial[];
   }[];
   readonly anchors: ReadonlyMap<string, TrustAnchor>;
+  readonly issuing: IssuingCas;
   readonly revision: number;
 }
 
 export class CaProjection implements Projection<SavedAuthorities> {
   readonly #cas = new CategoryProjection('authority', caDecider);
   readonly #anchors = new CategoryProjection('anchor', trustAnchorDecider);
+  /** Which CAs issue. */
+  issuing: IssuingCas = issuingDecider.initialState;
   /** Increases with every change, to invalidate data derived from anchors and CRLs. */
   revision = 0;
 
   apply(event: RecordedEvent): void {
+    if (event.stream === ISSUING_STREAM) this.issuing = evolve(issuingDecider, this.issuing, event);
     if (this.#anchors.apply(event) || this.#cas.apply(event)) this.revision += 1;
   }
 
@@ -41,7 +46,7 @@ export class CaProjection implements Projection<SavedAuthorities> {
       if (state.status === 'absent') return { id, state, revoked: [] };
       return { id, state: { ...state, revoked: null }, revoked: revokedEntries(state.revoked).reverse() };
     });
-    return { authorities, anchors: this.#anchors.byId, revision: this.revision };
+    return { authorities, anchors: this.#anchors.byId, issuing: this.issuing, revision: this.revision };
   }
 
   restore(saved: SavedAuthorities): void {
@@ -51,6 +56,7 @@ export class CaProjection implements Projection<SavedAuthorities> {
     ]);
     this.#cas.restore(new Map(authorities));
     this.#anchors.restore(saved.anchors);
+    this.issuing = saved.issuing;
     this.revision = saved.revision;
   }
 

@@ -78,6 +78,7 @@ import { discoveryAlerts } from '#node/admin/features/pki/discovery/discovery-al
 import { discoveryService } from '#node/admin/features/pki/discovery/discovery-service.ts';
 import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
 import { hsmKeysService } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
+import { keyReplacementService } from '#node/admin/features/pki/hsm-keys/replace-keys.ts';
 import { importsService } from '#node/admin/features/pki/imports/imports-service.ts';
 import { keySearchAlerts } from '#node/admin/features/pki/key-search/key-search-alerts.ts';
 import { keySearchService } from '#node/admin/features/pki/key-search/key-search-service.ts';
@@ -337,6 +338,7 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     sms: smsService({ ...deps, directory: directoryCache }),
     phoneNumbers: phoneNumbersService({ ...deps, directory: directoryCache }),
     hsmKeys: hsmKeysService(deps),
+    keyReplacement: keyReplacementService({ ...deps, ca, dkim }),
     timeStamps: timeStampsService({ ...deps, validator }),
     backups: backupService(deps, () => status.status()),
     system: systemService(deps, status, connectApplianceDaemon()),

@@ -55,6 +55,7 @@ import {
   externalRequestDecider,
   externalRequestStream,
 } from '#domain/pki/certificates/external-request.ts';
+import { ISSUING_STREAM, type IssuingEvent, issuingDecider } from '#domain/pki/certificates/issuing.ts';
 import {
   TIME_STAMP_STREAM,
   type TimeStampEvent,
@@ -85,6 +86,7 @@ export type TestEvent = { readonly actor?: string; readonly reason?: string; rea
   | { readonly anchor: string; readonly event: AnchorEvent }
   | { readonly authority: string; readonly event: CaEvent }
   | { readonly key: string; readonly event: KeyEvent }
+  | { readonly issuing: true; readonly event: IssuingEvent }
   | { readonly keyRisks: true; readonly event: Timed<{ type: 'AcceptedKeyRisksSet' } & AcceptedKeyRisks> }
   | { readonly openpgp: string; readonly event: PartnerKeyEvent }
   | { readonly partner: string; readonly event: PartnerEvent }
@@ -134,6 +136,8 @@ function encodeTestEvent(testEvent: TestEvent): { stream: string } & ReturnType<
     return { stream: `authority/${testEvent.authority}`, ...encodeEvent(caDecider, testEvent.event) };
   if ('key' in testEvent)
     return { stream: `key/${testEvent.key}`, ...encodeEvent(keyRecordDecider, testEvent.event) };
+  if ('issuing' in testEvent)
+    return { stream: ISSUING_STREAM, ...encodeEvent(issuingDecider, testEvent.event) };
   if ('keyRisks' in testEvent)
     return {
       stream: acceptedKeyRisksSetting.stream,

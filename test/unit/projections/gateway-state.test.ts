@@ -508,7 +508,7 @@ describe('the shape of a snapshot', () => {
       .digest('hex');
     assert.deepEqual(
       { format: READ_MODELS_FORMAT, shape },
-      { format: 51, shape: '3e8c00979c5c8dffd1e8b0a34626a338f3b63cb7cd2a5308f2e0e5afbe2f8ae5' },
+      { format: 53, shape: 'de3d14a7e279594e43791e3d30991dc9a8bf6fbce37f0522c4e98f70670cfef4' },
     );
   });
 });

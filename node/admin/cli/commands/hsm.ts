@@ -18,6 +18,7 @@ import { eraseCopiesCommand, importCommand } from './hsm-import.ts';
 import { acceptCommand, findKeysCommand, keysCommand } from './hsm-keys.ts';
 import { newKeysCommand } from './hsm-new-keys.ts';
 import { formatHsmStatus, formatWrappingKey, OPERATIONS } from './hsm-output.ts';
+import { replaceKeysCommand } from './hsm-replace-keys.ts';
 import { distrustCommand, trustCommand } from './hsm-trust.ts';
 import { fetchMasterKey, moveMasterKeyCommand } from './master-key.ts';
 
@@ -152,4 +153,5 @@ export const commands: Commands = {
   'hsm find-keys': findKeysCommand,
   'hsm accept': acceptCommand,
   'hsm new-keys': newKeysCommand,
+  'hsm replace-keys': replaceKeysCommand,
 };

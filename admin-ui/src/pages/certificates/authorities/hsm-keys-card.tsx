@@ -19,6 +19,7 @@ import { toast } from '#ui/components/toast.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { HsmImportButton } from './hsm-import-dialog.tsx';
 import { HsmKeyRisks } from './hsm-key-risks.tsx';
+import { HsmReplaceButton } from './hsm-replace-dialog.tsx';
 
 const KINDS = ['authorities', 'signing', 'decryption', 'dkim'] as const;
 const OPENPGP_ALGORITHMS = {
@@ -40,6 +41,7 @@ export function HsmKeysCard() {
     <Surface title={t('residentKeys.title')}>
       <KeyKindsForm savedKinds={hsm.residence} />
       <HsmKeyRisks hsm={hsm} />
+      {hsm.keys.length > 0 && <HsmReplaceButton />}
       {hsm.hasHsm && <TokenActions hasCopies={hsm.keys.some(({ sealedCopy }) => sealedCopy)} />}
     </Surface>
   );

@@ -53,6 +53,18 @@ export const hsmKeysRouter = router({
   accept: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ select, decision: z.enum(['single', 'lost', 'withdraw']), reason }))
     .mutation(forwardTo((services) => services.hsmKeys.accept)),
+  /** Without a selection, all keys in use that are lost, or that one token holds and cannot wrap. */
+  planReplacement: queryProcedure({
+    access: 'authorities',
+    scope: 'gateway',
+    discloses: 'nothing',
+    supportsPastView: false,
+  })
+    .input(z.strictObject({ select: z.array(z.string().max(400)).max(100).default([]) }))
+    .query(({ ctx, input }) => ctx.services.keyReplacement.plan(input)),
+  replace: irreversibleChange
+    .input(z.strictObject({ keyIds: z.array(z.string().max(128)).max(100), reason }))
+    .mutation(forwardTo((services) => services.keyReplacement.replace)),
   choose: mutationProcedure({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(storagePolicySchema)
     .mutation(forwardTo((services) => services.hsmKeys.setStoragePolicy)),

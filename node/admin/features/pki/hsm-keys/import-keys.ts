@@ -64,7 +64,7 @@ function toRow({ facts }: OwnKey, problem: Note | null): HsmImportRow {
   };
 }
 
-const isNamed = (facts: KeyDetails, term: string): boolean =>
+export const isNamed = (facts: KeyDetails, term: string): boolean =>
   [facts.keyId, ownerName(facts), facts.fingerprint && `openpgp/${facts.fingerprint}`].includes(term);
 
 function isInGroup(facts: KeyDetails, term: string): boolean {
@@ -142,7 +142,7 @@ async function parsePublicKeys({ technology, publicKey }: KeyDetails): Promise<(
   return (await import('#node/formats/crypto/openpgp/public-key-object.ts')).extractPublicKeyObjects(key);
 }
 
-function requireKey({ ownKeys }: Models, keyId: string): OwnKey {
+export function requireKey({ ownKeys }: Models, keyId: string): OwnKey {
   const key = ownKeys.get(keyId);
   if (!key) throw new AdminRefusal('unknown', 'hsm.noKey', { id: keyId });
   return key;

@@ -1,7 +1,9 @@
 /** What a private key is still needed for. Only users' keys are retired in their records; the others' owners decide. Pure. */
 import type { Instant } from '#domain/kernel/decider.ts';
+import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import { listSmimeKeys } from '#domain/users/user.ts';
 import { listCertifiedKeys } from '#node/pki/ca/certified-keys.ts';
+import { findProofCaChain } from '#node/pki/delivery-proofs/issue-proof.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
@@ -25,8 +27,9 @@ export function createKeyUseLookup(models: ReadModels, nowMs: Instant): (key: Ow
 /** An imported key, or that of a user who has left, stays active after its certificates have ended. */
 function isUserKeyCurrent(models: ReadModels, key: OwnKey, address: string, nowMs: Instant): boolean {
   if (key.status !== 'active') return false;
-  if (key.facts.technology === 'openpgp') return true;
-  const assigned = models.users.findEnrolled(address)?.smime;
+  const user = models.users.findEnrolled(address);
+  if (key.facts.technology === 'openpgp') return user?.openPgp?.keyId === key.facts.keyId;
+  const assigned = user?.smime;
   if (assigned && listSmimeKeys(assigned).some(({ keyId }) => keyId === key.facts.keyId)) return true;
   const certified = listCertifiedKeys(models, address).filter((item) => item.key === key);
   return (
@@ -35,14 +38,16 @@ function isUserKeyCurrent(models: ReadModels, key: OwnKey, address: string, nowM
   );
 }
 
-/** By key ID. The newest CA of each purpose issues. */
-function listCaKeyUses({ cas, certificates }: ReadModels, nowMs: Instant): Map<string, KeyUse> {
+/** By key ID. */
+function listCaKeyUses(models: ReadModels, nowMs: Instant): Map<string, KeyUse> {
+  const { cas, certificates } = models;
   const all = [...cas.listActive()].map(({ facts }) => facts);
-  const newestByPurpose = new Map(all.map((ca) => [ca.purpose, ca]));
+  const [proofCa] = findProofCaChain(models, nowMs);
+  const currentIds = [ROOT_CA_ID, cas.issuing.people, cas.issuing.servers, proofCa?.facts.authorityId];
   const valid = all.filter(
     ({ sha256, notAfter }) => notAfter >= nowMs && certificates.get(sha256)?.status !== 'revoked',
   );
-  return new Map(valid.map((ca) => [ca.keyId, newestByPurpose.get(ca.purpose) === ca ? 'current' : 'old']));
+  return new Map(valid.map((ca) => [ca.keyId, currentIds.includes(ca.authorityId) ? 'current' : 'old']));
 }
 
 const listAbandonedDkimKeys = ({ dkim }: ReadModels): string[] =>

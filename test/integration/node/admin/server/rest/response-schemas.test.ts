@@ -146,6 +146,7 @@ const calls = (): Readonly<Record<string, object>> => ({
 
   'cluster.keyLoss': { members: ['gateway-2'] },
   'residentKeys.accept': { select: ['all'], decision: 'single', reason },
+  'residentKeys.replace': { keyIds: [ids.key], reason },
   'residentKeys.find': {},
   'residentKeys.importKeys': { keyIds: [ids.key], reason },
   'residentKeys.eraseCopies': { keyIds: [ids.key], reason },

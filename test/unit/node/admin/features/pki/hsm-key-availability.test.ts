@@ -64,6 +64,7 @@ function ca(authorityId: string, notAfter: number, resident = on('a')): TestEven
         at: 1,
       },
     },
+    { issuing: true, event: { type: 'IssuingAuthorityChosen', purpose: 'people', authorityId, at: 1 } },
   ];
 }
 
@@ -256,7 +257,7 @@ describe('the acceptance of a risk', () => {
       accepted({ kinds: ['signing'], keyIds: ['named', 'named-lost'] }),
       key('of-kind'),
       key('wrappable', { wrappable: true }),
-      key('openpgp', { technology: 'openpgp' }),
+      key('openpgp', { technology: 'openpgp', usage: 'both' }),
       key('named', { usage: 'encrypt', wrappable: true }),
       key('named-lost', { resident: {} }),
     ]);

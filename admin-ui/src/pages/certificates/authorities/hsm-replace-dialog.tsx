@@ -1,0 +1,107 @@
+/** Replaces the HSM keys that are lost or cannot be copied to another token. Previews the selection first. */
+
+import { Group } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '#ui/api/client.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { TextField } from '#ui/components/fields.tsx';
+import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { BodyText, Problems } from '#ui/components/text.tsx';
+import { toast } from '#ui/components/toast.tsx';
+import { noteText } from '../note-text.ts';
+
+const OWNERS_PER_BATCH = 4;
+const OWNERS_SHOWN = 3;
+
+type Row = Awaited<ReturnType<typeof api.residentKeys.planReplacement.query>>[number];
+
+/** Each note once, with the first of its owners, and then the DNS records to publish. */
+function formatNotes(rows: readonly Row[], t: TFunction): string[] {
+  const owners = new Map<string, Set<string>>();
+  for (const row of rows.filter(({ note }) => note !== '')) {
+    const text = noteText(row, t);
+    owners.set(text, (owners.get(text) ?? new Set<string>()).add(row.owner));
+  }
+  const notes = [...owners].map(([text, names]) => {
+    const shown = [...names].slice(0, OWNERS_SHOWN).join(', ');
+    return `${shown}${names.size > OWNERS_SHOWN ? ', …' : ''}: ${text}`;
+  });
+  return [...notes, ...new Set(rows.flatMap(({ records = [] }) => records))];
+}
+
+export function HsmReplaceButton() {
+  const { t } = useTranslation();
+  const can = useCan();
+  const [opened, setOpened] = useState(false);
+  if (!can('residentKeys.replace')) return null;
+  return (
+    <Group mt="sm">
+      <SecondaryButton onClick={() => setOpened(true)}>{t('residentKeys.replace.title')}</SecondaryButton>
+      {opened && <ReplaceDialog onClose={() => setOpened(false)} />}
+    </Group>
+  );
+}
+
+function ReplaceDialog({ onClose }: { onClose(): void }) {
+  const { t } = useTranslation();
+  const [name, setName] = useState('');
+  const [report, setReport] = useState<string[]>([]);
+  const select = name.trim() === '' ? [] : [name.trim()];
+  const plan = useQuery(trpc.residentKeys.planReplacement.queryOptions({ select }, { retry: false }));
+  const rows = plan.data ?? [];
+  const planned = rows.filter(({ outcome }) => outcome === 'planned');
+
+  const run = async (reason: string): Promise<void> => {
+    const owners = [...new Set(planned.map(({ owner }) => owner))];
+    const results: Row[] = [];
+    let isReleased = true;
+    try {
+      while (owners.length > 0) {
+        const batch = owners.splice(0, OWNERS_PER_BATCH);
+        const keyIds = planned.filter(({ owner }) => batch.includes(owner)).map(({ keyId }) => keyId);
+        const result = await api.residentKeys.replace.mutate({ keyIds, reason });
+        results.push(...result.rows);
+        isReleased = result.quarantine.isComplete;
+        if (result.isStopped) break;
+      }
+    } finally {
+      await invalidate(trpc.residentKeys, trpc.authorities, trpc.status);
+    }
+    const done = results.filter(({ outcome }) =>
+      ['replaced', 'retired', 'unneeded'].includes(outcome),
+    ).length;
+    const summary = t('residentKeys.replace.done', { done, of: rows.length });
+    const notes = [
+      ...formatNotes(results, t),
+      ...(isReleased ? [] : [t('residentKeys.replace.quarantined')]),
+    ];
+    if (done < rows.length || notes.length > 0) return setReport([summary, ...notes]);
+    toast(summary);
+    onClose();
+  };
+  return (
+    <ReasonDialog
+      {...dialogTexts(t, 'residentKeys.replace')}
+      dangerous
+      staysOpen
+      blocked={planned.length === 0}
+      onClose={onClose}
+      onConfirm={run}
+    >
+      <TextField label={t('residentKeys.name')} value={name} onChange={setName} />
+      {plan.data && (
+        <BodyText>
+          {t('residentKeys.ready', { ready: planned.length, skipped: rows.length - planned.length })}
+        </BodyText>
+      )}
+      <Problems problems={[...new Set([...report, ...formatNotes(rows, t)])]} />
+      <ErrorNotice error={plan.error} />
+    </ReasonDialog>
+  );
+}

@@ -1,0 +1,173 @@
+/**
+ * Replaces HSM keys that are lost, or that cannot be wrapped for another token.
+ *
+ * What is left to do follows from the event log, so an interrupted replacement continues when it is repeated.
+ */
+import { randomUUID } from 'node:crypto';
+import type { Message } from '#domain/kernel/text/message.ts';
+import type { KeyDetails, KeyUsage } from '#domain/pki/keys/key-record.ts';
+import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
+import {
+  errorNote,
+  joinNotes,
+  keyNote,
+  NO_NOTE,
+  type Note,
+} from '#node/admin/features/pki/certificates/import-notes.ts';
+import { createKeyUseLookup } from '#node/admin/features/pki/key-availability/key-use.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import { PAGE_ROWS_MAX } from '#node/admin/server/api/page-input.ts';
+import { awaitReadModels, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { KEY_NOT_IN_HSM_MESSAGE } from '#node/pki/keys/keys-error.ts';
+import { errorCode, isUnavailable } from '#node/storage/ledger/execute.ts';
+import { ownerName, requireKey } from './import-keys.ts';
+import { planReplacement, type Replacement } from './replacement-plan.ts';
+import { performStep, type StepDeps } from './replacement-steps.ts';
+
+export interface KeyReplacementRow {
+  readonly keyId: string;
+  /** An email address or a CA's ID. */
+  readonly owner: string;
+  readonly technology: 'smime' | 'openpgp';
+  readonly usage: KeyUsage;
+  /**
+   * - `planned`: the key would be replaced.
+   * - `replaced`: its successor is in use.
+   * - `retired`: it needs no successor, and now only decrypts.
+   * - `unneeded`: it is not at risk, or no longer in use.
+   * - `pending`: the replacement has begun, and `note` says what completes it.
+   * - `skipped`: nothing was done, and `note` says what an operator must do.
+   * - `failed`: `note` has the error.
+   */
+  readonly outcome: 'planned' | 'replaced' | 'retired' | 'unneeded' | 'pending' | 'skipped' | 'failed';
+  /** In English; may be empty. */
+  readonly note: string;
+  readonly noteCode?: Message;
+  /** DNS records to publish, as lines of a zone file. */
+  readonly records?: readonly string[];
+}
+
+export interface ReplacedKeys {
+  readonly rows: readonly KeyReplacementRow[];
+  /** An HSM or the event log is unavailable. The keys that have no row were not tried. */
+  readonly isStopped: boolean;
+}
+
+/** The messages that were quarantined because a key was lost. */
+export interface ReleasedMessages {
+  /** The number that went back through the rules. */
+  readonly released: number;
+  /** False if a release failed, or a gateway did not respond. */
+  readonly isComplete: boolean;
+}
+
+export interface ReplaceKeysDeps extends StepDeps {
+  readonly queue: Pick<QueueService, 'listQuarantinedEverywhere' | 'actOnMany'>;
+}
+
+export function keyReplacementService(deps: ReplaceKeysDeps) {
+  return {
+    /** What `replace` would do, in the order in which it must be done. Changes nothing. */
+    async plan({ select }: { select: string[] }): Promise<KeyReplacementRow[]> {
+      const replacements = await planReplacement(deps, select).catch(throwRefusal);
+      return replacements.map((replacement) => {
+        const { facts, step } = replacement;
+        if (step.kind === 'skip') return toRow(facts, 'skipped', step.note);
+        const warning = step.kind === 'root' ? keyNote('newRoot') : NO_NOTE;
+        return toRow(facts, 'planned', joinNotes(warning, describeStorage(replacement)));
+      });
+    },
+    /** Afterwards, releases the messages that were quarantined for a lost key, also if `keyIds` is empty. */
+    async replace({ keyIds }: { keyIds: string[] }, actor: Actor) {
+      const result = await replaceKeys(deps, keyIds, actor).catch(throwRefusal);
+      return { ...result, quarantine: await releaseMessages(deps, actor) };
+    },
+  };
+}
+
+function toRow(facts: KeyDetails, outcome: KeyReplacementRow['outcome'], note: Note): KeyReplacementRow {
+  const { keyId, technology, usage } = facts;
+  return { keyId, owner: ownerName(facts), technology, usage, outcome, ...note };
+}
+
+const describeStorage = ({ leavesHsm, step }: Replacement): Note =>
+  leavesHsm && step.kind !== 'retire' ? keyNote('leavesHsm') : NO_NOTE;
+
+async function replaceKeys(deps: StepDeps, keyIds: readonly string[], actor: Actor): Promise<ReplacedKeys> {
+  const requested = keyIds.map((keyId) => requireKey(deps.models, keyId).facts);
+  const rows = new Map<string, KeyReplacementRow>();
+  // Each round changes what the next must do: a new root brings new CAs, and a failure blocks what depends on it.
+  for (let open = keyIds; open.length > 0; open = open.filter((keyId) => !rows.has(keyId))) {
+    const planned = (await planReplacement(deps, open)).filter(({ facts }) => open.includes(facts.keyId));
+    if (planned.length === 0) break;
+    const results = await Promise.all(chooseRound(planned).map((group) => replaceGroup(deps, group, actor)));
+    for (const row of results.flatMap((result) => result.rows)) rows.set(row.keyId, row);
+    if (results.some(({ isStopped }) => isStopped)) return { rows: [...rows.values()], isStopped: true };
+  }
+  const toResult = (facts: KeyDetails) => rows.get(facts.keyId) ?? toRow(facts, 'unneeded', NO_NOTE);
+  return { rows: requested.map(toResult), isStopped: false };
+}
+
+type Group = [Replacement, ...Replacement[]];
+
+/** One issuer alone, or else one step for each user. */
+function chooseRound(planned: readonly Replacement[]): Group[] {
+  const groups = [...Map.groupBy(planned, ({ facts }) => ownerName(facts)).values()].map((ofOwner): Group => {
+    const [first, ...others] = ofOwner as Group;
+    const isShared = ['certificate', 'external-certificate', 'dkim'].includes(first.step.kind);
+    return [first, ...others.filter(({ step }) => isShared && step.kind === first.step.kind)];
+  });
+  const issuer = groups.find(([{ facts }]) => facts.owner.kind === 'authority');
+  return issuer ? [issuer] : groups;
+}
+
+/** A key counts as replaced only once it is out of use. */
+async function replaceGroup(deps: StepDeps, group: Group, actor: Actor): Promise<ReplacedKeys> {
+  const { models, nowMs } = deps;
+  try {
+    const stepActor = { ...actor, requestId: randomUUID(), atMs: nowMs() };
+    const { outcome, note, ...records } = await performStep(deps, group, stepActor);
+    await awaitReadModels(deps);
+    const useOf = createKeyUseLookup(models, nowMs());
+    const rows = group.map((replacement) => {
+      const { facts } = replacement;
+      const key = models.ownKeys.get(facts.keyId);
+      const isDone = outcome === 'replaced' || outcome === 'retired';
+      if (isDone && key && useOf(key) === 'current') return toRow(facts, 'failed', keyNote('stillInUse'));
+      const storage = outcome === 'skipped' ? NO_NOTE : describeStorage(replacement);
+      return { ...toRow(facts, outcome, joinNotes(note, storage)), ...records };
+    });
+    return { rows, isStopped: false };
+  } catch (error) {
+    if (errorCode(error) === 'needs-consent') throw error;
+    const rows = group.map(({ facts }) => toRow(facts, 'failed', errorNote(error as Error)));
+    return { rows, isStopped: isUnavailable(error) || errorCode(error) === 'not-writable' };
+  }
+}
+
+/** Messages that still need a lost key, such as those that are encrypted to one, return to the quarantine by themselves. */
+async function releaseMessages({ queue }: ReplaceKeysDeps, actor: Actor): Promise<ReleasedMessages> {
+  const filters = {
+    search: KEY_NOT_IN_HSM_MESSAGE,
+    kind: null,
+    rule: '',
+    sender: '',
+    recipient: '',
+    beforeMs: null,
+  };
+  const ids: string[] = [];
+  let isComplete = true;
+  let after: string | null = null;
+  do {
+    const page = await queue.listQuarantinedEverywhere({ ...filters, after, limit: PAGE_ROWS_MAX });
+    const waiting = page.rows.filter(
+      ({ rule, reason }) => rule === null && reason.endsWith(KEY_NOT_IN_HSM_MESSAGE),
+    );
+    ids.push(...waiting.map(({ holdId }) => holdId));
+    isComplete &&= page.silent.length + page.partial.length === 0;
+    after = page.next;
+  } while (after !== null);
+  const results = await queue.actOnMany({ act: 'release', ids }, actor);
+  const released = results.filter(({ problem }) => problem === null).length;
+  return { released, isComplete: isComplete && released === ids.length };
+}

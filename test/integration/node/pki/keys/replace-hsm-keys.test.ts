@@ -1,0 +1,358 @@
+/** `sealgate hsm replace-keys` with a real log, `keys` process and token (SoftHSM), on the first gateway of a pair. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, afterEach, beforeEach, describe, it } from 'node:test';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
+import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
+import { type KeyStoragePolicy, keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
+import { domainKeysAddress } from '#domain/users/domain-keys.ts';
+import { replaceKeysCommand } from '#node/admin/cli/commands/hsm-replace-keys.ts';
+import { createDkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { createKeys } from '#node/admin/features/pki/certificates/create-keys.ts';
+import {
+  type KeyReplacementRow,
+  keyReplacementService,
+  type ReplaceKeysDeps,
+} from '#node/admin/features/pki/hsm-keys/replace-keys.ts';
+import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
+import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { replaceRoot } from '#node/pki/ca/replace-root.ts';
+import { findProofCaChain } from '#node/pki/delivery-proofs/issue-proof.ts';
+import { listDecryptionCertificates, listDecryptionOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
+import { KEY_NOT_IN_HSM_MESSAGE } from '#node/pki/keys/keys-error.ts';
+import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
+import { root as createRoot, pem } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { meta, SETTINGS } from '#test/support/node/pki/ca/scratch-gateway.ts';
+import { gatewayTokens } from './gateway-tokens.ts';
+
+const ANNA = 'anna@example.org';
+const DOMAIN = 'example.org';
+const NONE = { authorities: false, signing: false, decryption: false, dkim: false };
+const ALL = { authorities: true, signing: true, decryption: true, dkim: true, openpgp: 'nistp256' } as const;
+
+const tokens = gatewayTokens('gateway-1');
+const { hsm } = tokens.of['gateway-1'];
+let stage: RealParts;
+let parts: RealParts['parts'];
+let dkim: ReturnType<typeof createDkimService>;
+let node: string;
+let isPair: boolean;
+let isPublished: boolean;
+let quarantine: { holdId: string; reason: string; rule: string | null }[];
+
+beforeEach(async () => {
+  stage = await realParts(hsm);
+  parts = stage.parts;
+  ({ node } = await parts.ledger.identity());
+  isPair = true;
+  isPublished = true;
+  quarantine = [];
+  dkim = createDkimService({ ...parts, fetch: { resolveRecords } as never });
+  await parts.ca.ensure(by());
+});
+afterEach(() => stage.stop());
+after(() => tokens.remove());
+
+const by = () => stage.by('cli');
+const choose = (value: KeyStoragePolicy) =>
+  perform(parts, keyStorageSetting, keyStorageSetting.stream, { value }, by());
+const smimeOf = (address: string) =>
+  selectCurrentSmimeKeys(parts.models, address, Date.now(), 0) ?? assert.fail();
+const issuerOf = ({ certificate }: { certificate: string }) =>
+  parts.models.certificates.get(certificate)?.authorityId;
+const outcomes = (rows: readonly KeyReplacementRow[]) =>
+  rows.map(({ owner, outcome }) => `${owner} ${outcome}`);
+
+async function resolveRecords({ name }: { name: string }) {
+  const records = (await dkim.state()).domains.flatMap(({ keys }) => keys).flatMap((keys) => keys.records);
+  const text = records.find((record) => record.name === name)?.text;
+  return isPublished && text ? { kind: 'ok', records: [[text]] } : { kind: 'none' };
+}
+
+/** Runs the command against the service. */
+async function run(select: string[] = [], dryRun = false) {
+  const members = [{ node, name: 'gw-1' }, ...(isPair ? [{ node: 'other', name: 'gw-2' }] : [])];
+  const queue = {
+    listQuarantinedEverywhere: async () => ({ rows: quarantine, next: null, silent: [], partial: [] }),
+    async actOnMany({ ids }: { ids: string[] }) {
+      quarantine = quarantine.filter(({ holdId }) => !ids.includes(holdId));
+      return ids.map((id) => ({ id, problem: null }));
+    },
+  };
+  const cluster = { view: async () => ({ members }) };
+  const service = keyReplacementService({ ...parts, dkim, queue, cluster } as unknown as ReplaceKeysDeps);
+  const residentKeys = {
+    planReplacement: { query: service.plan },
+    replace: { mutate: (input: { keyIds: string[] }) => service.replace(input, by()) },
+  };
+  let rows: readonly KeyReplacementRow[] = [];
+  const print = (result: { rows: KeyReplacementRow[] }): void => {
+    rows = result.rows;
+  };
+  const input = { select, dryRun, reason: 'test' };
+  const isOk = await replaceKeysCommand.run!({ api: { residentKeys }, print } as never, input as never);
+  return { isOk, rows };
+}
+
+/** Every key so far disappears from the token, and the gateway notices. */
+async function loseToken(): Promise<void> {
+  await awaitReadModels(parts);
+  for (const { facts } of [...parts.models.ownKeys.all()]) {
+    if (!facts.resident?.[node]) continue;
+    for (const id of Object.values(facts.hsmParts ?? { only: facts.keyId }))
+      await hsm.remove({ uri: (await hsm.findKey({ id })) ?? assert.fail() });
+    const command = { type: 'WithdrawKeyHandle', gateway: node } as const;
+    await perform(parts, keyRecordDecider, keyStream(facts.keyId), command, by());
+    await parts.keys.testHsmKey({ keyId: facts.keyId }); // Evicts the handle from memory.
+  }
+}
+
+async function createEveryKind(): Promise<void> {
+  await choose(ALL);
+  for (const purpose of ['people', 'servers'] as const) await parts.ca.createIssuingCa(purpose, by());
+  for (const address of [ANNA, DOMAIN])
+    for (const technology of ['smime', 'openpgp'] as const)
+      await createKeys(parts, { address, technology }, by());
+  const { name } = await dkim.create({ domain: DOMAIN }, by());
+  await dkim.activate({ domain: DOMAIN, name }, by());
+}
+
+const EVERY_OWNER = [
+  'people-2',
+  'servers-2',
+  'openpgp',
+  `dkim-${DOMAIN}`,
+  ...Array(3).fill(ANNA),
+  ...Array(2).fill(domainKeysAddress(DOMAIN)),
+];
+
+const externalRoot = createRoot({ notBefore: Date.now() - DAY_MS, notAfter: Date.now() + 3000 * DAY_MS });
+
+/** OpenSSL issues the certificate under `externalRoot`. */
+function issueExternally(request: Uint8Array, ...extensions: string[]): Buffer {
+  const cwd = mkdtempSync(join(parts.layout.root, 'external-'));
+  const key = externalRoot.key.export({ type: 'pkcs8', format: 'pem' });
+  writeFileSync(join(cwd, 'ca.pem'), `${pem(externalRoot.certificate.der)}\n${key}`);
+  writeFileSync(join(cwd, 'extensions'), extensions.join('\n'));
+  const args = 'x509 -req -CA ca.pem -CAkey ca.pem -days 2000 -extfile extensions -outform DER'.split(' ');
+  return execFileSync('openssl', args, { cwd, input: csrToPem(request), stdio: 'pipe' });
+}
+
+async function installExternalCa(): Promise<void> {
+  const { request } = await parts.ca.requestCa(by());
+  const der = issueExternally(
+    fromBase64Url(request),
+    'basicConstraints=critical,CA:TRUE',
+    'keyUsage=keyCertSign,cRLSign',
+  );
+  const result = await parts.ca.installCa([readCertificate(der), externalRoot.certificate], by());
+  assert.equal(result.kind, 'done');
+}
+
+async function importExternalCertificate(address: string): Promise<void> {
+  const result = await parts.ca.requestUserCertificate({ address, name: '' }, by());
+  if (result.kind !== 'done') assert.fail();
+  await awaitReadModels(parts);
+  const bytes = issueExternally(
+    result.request,
+    `subjectAltName=email:${address}`,
+    'keyUsage=digitalSignature,keyEncipherment',
+    'extendedKeyUsage=emailProtection',
+  );
+  await certificatesService(parts).import({ bytes, fileName: 'user.der' } as never, by());
+  await awaitReadModels(parts);
+  assert.equal(issuerOf(smimeOf(address).signature), null);
+}
+
+describe('keys that only one token has', () => {
+  it('are replaced only by better ones, issuers first, and still decrypt', async () => {
+    await createEveryKind();
+    const { models } = parts;
+    const oldSmime = smimeOf(ANNA);
+    const oldOpenPgp = models.users.findEnrolled(ANNA)?.openPgp?.keyId;
+    const { position } = models;
+    const refused = await run();
+    assert.equal(refused.isOk, false);
+    assert.equal(refused.rows.length, EVERY_OWNER.length);
+    for (const { note } of refused.rows)
+      assert.match(
+        note,
+        /new-keys authorities,signing,decryption,dkim,openpgp --openpgp-algorithm nistp256 --replicate/,
+      );
+    assert.equal(models.position, position);
+
+    await choose({ ...ALL, replicate: true });
+    const oldKeyIds = new Set([...models.ownKeys.all()].map(({ facts }) => facts.keyId));
+    const chosenAt = models.position;
+    const preview = await run([], true);
+    assert.deepEqual(
+      outcomes(preview.rows),
+      EVERY_OWNER.map((owner) => `${owner} planned`),
+    );
+    assert.equal(models.position, chosenAt);
+    const { isOk, rows } = await run();
+    assert.deepEqual(
+      outcomes(rows),
+      EVERY_OWNER.map((owner) => `${owner} replaced`),
+    );
+    assert.equal(isOk, true);
+
+    const created = [...models.ownKeys.all()].filter(
+      ({ facts }) => facts.resident && !oldKeyIds.has(facts.keyId),
+    );
+    assert.deepEqual(
+      created.map(({ facts }) => facts.wrappable),
+      EVERY_OWNER.map(() => true),
+    );
+    assert.equal(issuerOf(smimeOf(ANNA).signature), 'people-3');
+    assert.ok(
+      listDecryptionCertificates(models, ANNA).some(({ keyId }) => keyId === oldSmime.encryption.keyId),
+    );
+    assert.ok(listDecryptionOpenPgpKeys(models, ANNA).some(({ keyId }) => keyId === oldOpenPgp));
+    assert.deepEqual(
+      [...models.certificates.all(), ...models.ownKeys.all()].filter(({ status }) => status === 'revoked'),
+      [],
+    );
+    assert.deepEqual(await run(), { isOk: true, rows: [] });
+  });
+
+  it("are left alone on a single gateway, and a user's other key is kept", async () => {
+    await choose({ ...NONE, signing: true });
+    await createKeys(parts, { address: ANNA, technology: 'smime' }, by());
+    const old = smimeOf(ANNA);
+    await choose(NONE);
+    isPair = false;
+    assert.deepEqual(await run(), { isOk: true, rows: [] });
+    const { rows } = await run([ANNA]);
+    assert.deepEqual(outcomes(rows), [`${ANNA} replaced`]);
+    assert.match(rows[0]!.note, /stored in the event log/);
+    assert.notEqual(smimeOf(ANNA).signature.keyId, old.signature.keyId);
+    assert.equal(smimeOf(ANNA).encryption.keyId, old.encryption.keyId);
+  });
+
+  it('go on signing for DKIM until DNS has their successors', async () => {
+    await choose({ ...NONE, dkim: true });
+    const { name } = await dkim.create({ domain: DOMAIN }, by());
+    await dkim.activate({ domain: DOMAIN, name }, by());
+    await dkim.create({ domain: DOMAIN }, by()); // Not active, and no better.
+    await choose(NONE);
+    isPublished = false;
+    const states = () => parts.models.dkim.get(DOMAIN).map(({ status }) => status);
+    for (const _ of [1, 2]) {
+      const { isOk, rows } = await run();
+      assert.equal(isOk, false);
+      assert.match(rows[0]?.records?.[0] ?? '', /^sealgate3\._domainkey\.example\.org\. 3600 IN TXT/);
+      assert.deepEqual(states(), ['signing', 'revoked', 'new']);
+    }
+    isPublished = true;
+    assert.equal((await run()).isOk, true);
+    assert.deepEqual(states(), ['former', 'revoked', 'signing']);
+  });
+
+  it('keep their certificate from an external CA until the operator has got another', async () => {
+    await choose({ ...NONE, signing: true, decryption: true });
+    await importExternalCertificate(ANNA);
+    await choose(NONE);
+    const old = smimeOf(ANNA);
+    const { isOk, rows } = await run();
+    assert.equal(isOk, false);
+    assert.match(rows[0]?.note ?? '', /sealgate keys request anna@example.org/);
+    assert.deepEqual(smimeOf(ANNA), old);
+    await importExternalCertificate(ANNA);
+    assert.deepEqual(outcomes((await run()).rows), [`${ANNA} retired`]);
+    assert.deepEqual(await run(), { isOk: true, rows: [] });
+  });
+
+  it('include the CA that signs proofs, while the CA under an external root goes on issuing', async () => {
+    await choose({ ...NONE, authorities: true });
+    await parts.ca.createIssuingCa('people', by());
+    await installExternalCa();
+    await choose(NONE);
+    const { isOk, rows } = await run();
+    assert.deepEqual(outcomes(rows), ['people-2 replaced', 'people-3 skipped']);
+    assert.match(rows[1]!.note, /sealgate ca request/);
+    assert.equal(isOk, false);
+    assert.equal(parts.models.cas.issuing.people, 'people-3');
+    assert.equal(findProofCaChain(parts.models, Date.now())[0]?.facts.authorityId, 'people-4');
+    assert.deepEqual(outcomes((await run()).rows), ['people-3 skipped']);
+  });
+});
+
+describe('lost keys', () => {
+  it('are replaced whatever the choice, and the messages that needed them are released', async () => {
+    await createEveryKind();
+    await loseToken();
+    isPair = false;
+    const early = await run([ANNA]);
+    assert.deepEqual(outcomes(early.rows), Array(3).fill(`${ANNA} skipped`));
+    assert.match(early.rows[0]!.note, /first run: sealgate hsm replace-keys people-2/);
+
+    const virus = { holdId: 'b', reason: 'a virus', rule: null };
+    quarantine = [
+      { holdId: 'a', reason: `key 1 was made in an HSM, and ${KEY_NOT_IN_HSM_MESSAGE}`, rule: null },
+      virus,
+    ];
+    const { isOk, rows } = await run();
+    assert.deepEqual(
+      outcomes(rows),
+      EVERY_OWNER.map((owner) => `${owner} replaced`),
+    );
+    assert.equal(isOk, true);
+    assert.deepEqual(quarantine, [virus]);
+    const { keyId } = smimeOf(ANNA).signature;
+    await parts.keys.sign({
+      keyId,
+      scheme: { scheme: 'rsa-pkcs1', hash: 'sha256' },
+      tbs: Buffer.from('text'),
+    });
+    assert.deepEqual(await run(), { isOk: true, rows: [] });
+  });
+
+  it("of a CA do not stop a gateway's start or the other CAs' CRLs", async () => {
+    await choose({ ...NONE, authorities: true });
+    await parts.ca.createIssuingCa('people', by());
+    await loseToken();
+    const later = meta({ atMs: Date.now() + 5 * DAY_MS });
+    assert.equal(await parts.ca.ensureCrl(later), true);
+    await parts.ca.ensure(later);
+    assert.deepEqual(await parts.ca.createIssuingCa('people', later), ['people-3']);
+  });
+
+  it('with a certificate from an external CA give way to the built-in CA, and the command says so', async () => {
+    await choose({ ...NONE, signing: true, decryption: true });
+    await importExternalCertificate(ANNA);
+    await loseToken();
+    const { isOk, rows } = await run();
+    assert.deepEqual(outcomes(rows), [`${ANNA} pending`]);
+    assert.equal(isOk, false);
+    assert.equal(issuerOf(smimeOf(ANNA).signature), 'people-1');
+  });
+
+  it('include the root only if it is named', async () => {
+    await choose({ ...NONE, authorities: true, signing: true });
+    await awaitReadModels(parts);
+    await replaceRoot(parts, SETTINGS, async () => [], by());
+    await createKeys(parts, { address: ANNA, technology: 'smime' }, by());
+    await loseToken();
+    await choose(NONE);
+    const unnamed = await run();
+    assert.deepEqual(new Set(unnamed.rows.map(({ outcome }) => outcome)), new Set(['skipped']));
+    assert.match(unnamed.rows.find(({ owner }) => owner === ROOT_CA_ID)?.note ?? '', /replace-keys internal/);
+    const { isOk, rows } = await run([ROOT_CA_ID, 'all']);
+    assert.deepEqual(outcomes(rows), [
+      'internal replaced',
+      'people-2 unneeded',
+      'servers-2 unneeded',
+      `${ANNA} replaced`,
+    ]);
+    assert.equal(isOk, true);
+    assert.equal(issuerOf(smimeOf(ANNA).signature), 'people-3');
+  });
+});
