@@ -56,6 +56,7 @@ export function createClusterClient(socketPath: string, waitMs: number = LEDGER_
     formCluster: (settings, meta) => call('cluster.form', { settings, meta }),
     createToken: (role, meta) => call('cluster.token', { role, meta }),
     admit: (request) => call('cluster.admit', request),
+    checkAdmission: (request) => call('cluster.checkAdmission', request),
     remove: (request, meta) => call('cluster.remove', { request, meta }),
     readmit: (node, request) => call('cluster.readmit', { node, request }),
     recover: (request, meta) => call('cluster.recover', { request, meta }),

@@ -8,10 +8,12 @@ import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import type {
   Admission,
+  CheckRequest,
   JoinRequest,
   NewToken,
   Readmission,
   ReadmitRequest,
+  Refusal,
 } from '#node/cluster/membership/join-protocol.ts';
 import type { ClusterPort } from '#node/storage/ledger/cluster-port.ts';
 import type { CommandMeta } from '#node/storage/ledger/execute.ts';
@@ -108,6 +110,8 @@ export interface ClusterAdministration {
   createToken(role: GatewayRole | 'auto', meta: CommandMeta): Promise<NewToken>;
   /** The token determines the role and the operator on whose behalf the member is admitted. */
   admit(request: JoinRequest): Promise<Admission>;
+  /** Why `admit` would refuse the machine, or null. The token stays unused. */
+  checkAdmission(request: CheckRequest): Promise<Refusal | null>;
   /** Removes a member permanently. Other gateways remove a live gateway only with `force`. */
   remove(request: RemoveRequest, meta: CommandMeta): Promise<void>;
   /** Readmits a gateway from an older generation. `node` comes from its certificate. */
@@ -122,6 +126,7 @@ export interface ClusterCalls extends LedgerCalls {
   'cluster.form'(params: { settings: FoundingSettings; meta: CommandMeta }): void;
   'cluster.token'(params: { role: GatewayRole | 'auto'; meta: CommandMeta }): NewToken;
   'cluster.admit'(request: JoinRequest): Admission;
+  'cluster.checkAdmission'(request: CheckRequest): Refusal | null;
   'cluster.remove'(params: { request: RemoveRequest; meta: CommandMeta }): void;
   'cluster.readmit'(params: { node: string; request: ReadmitRequest }): Readmission;
   'cluster.recover'(params: { request: RecoverRequest; meta: CommandMeta }): void;

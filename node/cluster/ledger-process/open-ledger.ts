@@ -144,6 +144,7 @@ function createStandaloneAdministration(ports: FormClusterPorts, reopen: () => v
     },
     createToken: rejectNotMember,
     admit: rejectNotMember,
+    checkAdmission: rejectNotMember,
     remove: rejectNotMember,
     readmit: rejectNotMember,
     recover: rejectNotMember,

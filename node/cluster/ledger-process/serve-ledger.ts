@@ -204,6 +204,7 @@ function clusterCalls(cluster: ClusterPort, administration: ClusterAdministratio
     'cluster.form': ({ settings, meta }) => administration.formCluster(settings, meta),
     'cluster.token': ({ role, meta }) => administration.createToken(role, meta),
     'cluster.admit': (request) => administration.admit(request),
+    'cluster.checkAdmission': (request) => administration.checkAdmission(request),
     'cluster.remove': ({ request, meta }) => administration.remove(request, meta),
     'cluster.readmit': ({ node, request }) => administration.readmit(node, request),
     'cluster.recover': ({ request, meta }) => administration.recover(request, meta),

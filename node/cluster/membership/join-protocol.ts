@@ -1,6 +1,6 @@
 /**
  * The protocol between a joining gateway and the one that admits it: `POST /join`, JSON in both directions.
- * `POST /generation` readmits a gateway from an older generation.
+ * `POST /join/check` tests a join without using the token. `POST /generation` readmits a gateway from an older generation.
  *
  * The response lists certificates, members and shared settings, and contains no secrets. The cluster key is delivered
  * through the vault, sealed to the joiner's node key.
@@ -63,6 +63,51 @@ export const joinRequestSchema = z.strictObject({
   whenCutOff: z.enum(PARTITION_POLICIES).optional(),
 });
 export type JoinRequest = z.infer<typeof joinRequestSchema>;
+
+const PROBED_PORTS_MAX = 16;
+
+/** What decides whether a machine can be admitted, apart from its name and role. */
+export const candidateSchema = joinRequestSchema.pick({
+  tokenId: true,
+  secret: true,
+  witness: true,
+  version: true,
+  atMs: true,
+  engine: true,
+  reads: true,
+  hasToken: true,
+});
+export type Candidate = z.infer<typeof candidateSchema>;
+
+const endpointSchema = z.object({ host: z.string().min(1).max(253), port: z.int().min(1).max(65_535) });
+
+export const checkRequestSchema = candidateSchema.extend({
+  /** The ID under which an interrupted join may have used the token. */
+  node: joinRequestSchema.shape.node.nullable(),
+  /** The member connects to these, and sends nothing. */
+  endpoints: z.array(endpointSchema).max(PROBED_PORTS_MAX),
+});
+export type CheckRequest = z.infer<typeof checkRequestSchema>;
+
+/** The purposes for which one gateway connects to another. The last three are for the failover drill. */
+const PORT_PURPOSES = ['peer', 'etcd', 'webmail-link', 'smtp', 'recipients', 'admin-ui'] as const;
+const gatewayPortSchema = endpointSchema.extend({ purpose: z.enum(PORT_PURPOSES) });
+export type GatewayPort = z.infer<typeof gatewayPortSchema>;
+
+export const checkResponseSchema = z.object({
+  name: z.string(),
+  hostname: z.string(),
+  isDemo: z.boolean(),
+  /** The cluster key is in HSMs, and reaches the new gateway only after its token is trusted. */
+  needsTrust: z.boolean(),
+  ports: z.array(gatewayPortSchema),
+  /** The names that other members have. */
+  takenNames: z.array(z.string()),
+  settings: sharedFileSchema.shape.values,
+  /** For each endpoint of the request: the error code, or null if the member could connect. */
+  errors: z.array(z.string().nullable()),
+});
+export type CheckResponse = z.infer<typeof checkResponseSchema>;
 
 export const joinResponseSchema = z.strictObject({
   v: z.literal(1),
@@ -135,6 +180,8 @@ export type Admission =
   | { readonly kind: 'admitted'; readonly response: JoinResponse }
   | { readonly kind: 'refused'; readonly refusal: JoinRefusal; readonly detail: string };
 
+export type Refusal = Extract<Admission, { kind: 'refused' }>;
+
 export const readmitRequestSchema = z.strictObject({
   v: z.literal(1),
   /** SubjectPublicKeyInfo, DER, base64url. */
@@ -148,5 +195,4 @@ export type ReadmitRequest = z.infer<typeof readmitRequestSchema>;
 
 /** `onChain`: the requester's head is part of the new generation's log. */
 export type Readmission =
-  | (Extract<Admission, { kind: 'admitted' }> & { readonly onChain: boolean })
-  | Extract<Admission, { kind: 'refused' }>;
+  (Extract<Admission, { kind: 'admitted' }> & { readonly onChain: boolean }) | Refusal;

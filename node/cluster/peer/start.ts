@@ -92,7 +92,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     routes: [
       ...generationRoutes(cluster, log),
       segmentsRoute(ledger),
-      joinRoute(cluster, settings.spool.shadow, log),
+      joinRoute(cluster, ledger, settings, log),
       pushedTraces.route,
       traceQueries.route,
       adminRequests.route,

@@ -47,7 +47,7 @@ const WITHOUT_PROCEDURE: Exceptions = {
     'hsm setup, hsm status, hsm check, hsm unlock, hsm wrapping-key, hsm trust, hsm distrust, hsm build',
   'it makes a secret that the gateway must never have': 'backup create-key',
   'it runs on a machine that has no page, or none yet':
-    'cluster join, cluster stop-etcd, witness join, witness start, webmail token, webmail-only enable, webmail-only status',
+    'cluster stop-etcd, witness join, witness start, webmail token, webmail-only enable, webmail-only status',
 };
 
 const textOf = (pattern: string): string =>

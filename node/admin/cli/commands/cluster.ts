@@ -7,11 +7,9 @@ import { existsSync } from 'node:fs';
 import { isVoting } from '#domain/cluster/gateway-role.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
-import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { startCommand } from '#node/platform/runtime/unit.ts';
 import { formatAlertLines } from '../core/alert-lines.ts';
 import {
   type Commands,
@@ -22,9 +20,7 @@ import {
   optionalReason,
   requireOption,
 } from '../core/command.ts';
-import { failOn } from '../core/errors.ts';
-import { joinParameters, readJoinToken } from '../core/join-token.ts';
-import { flatten, formatTime, indent, type Lines, plural, table } from '../core/output.ts';
+import { flatten, formatTime, indent, type Lines, table } from '../core/output.ts';
 import { oneOf } from '../core/values.ts';
 import { addressCommands } from './cluster-address.ts';
 import { divergedCommands } from './cluster-diverged.ts';
@@ -32,6 +28,7 @@ import { drillCommand } from './cluster-drill.ts';
 import { endpointCommands } from './cluster-endpoints.ts';
 import { formatHistory, hasHistoryProblem } from './cluster-history.ts';
 import { initCommand } from './cluster-init.ts';
+import { joinCommand } from './cluster-join.ts';
 import { keyLossWarnings } from './cluster-keys.ts';
 import {
   describeDeparture,
@@ -40,10 +37,10 @@ import {
   joinCommandLine,
   membershipCommands,
 } from './cluster-members.ts';
-import { chooseCutOffAfterJoin, saveCutOffChoice, TOKEN_HINT, whenCutOffOption } from './cluster-sites.ts';
+import { saveCutOffChoice, TOKEN_HINT, whenCutOffOption } from './cluster-sites.ts';
 import { describeSwitchover, switchoverCommand } from './cluster-switchover.ts';
 import { upgradeCommand } from './cluster-upgrade.ts';
-import { awaitGateway, showWait } from './cluster-wait.ts';
+import { awaitGateway } from './cluster-wait.ts';
 import { showWitnessStatus } from './witness-status.ts';
 
 type Status = Output<'cluster.status'>;
@@ -102,37 +99,7 @@ export const commands: Commands = {
     },
   }),
 
-  'cluster join': command({
-    summary: 'Add this gateway, which must be stopped, to a cluster',
-    args: joinParameters.args,
-    options: { ...joinParameters.options, whenCutOff: whenCutOffOption },
-    async run({ layout, settings, print }, input) {
-      const token = await readJoinToken(input);
-      if (await isListening({ path: layout.ledgerSocket }))
-        throw new CommandFailed(
-          'The gateway in this data directory is running. Stop it, join, then start it again.',
-        );
-      const { joinCluster } = await import('#node/cluster/membership/join/join-cluster.ts');
-      const result = await failOn([ClusterError], () =>
-        joinCluster({ settings, layout, address: input.address, token, nowMs: Date.now, onWait: showWait }),
-      );
-      const { whenCutOff, hasFailed, lines } = await chooseCutOffAfterJoin(result, input.whenCutOff);
-      const { node, role, clusterId, members, movedTo, messages } = result;
-      const isChoiceOpen = result.needsPartitionPolicy && whenCutOff === null;
-      print(
-        { node, role, clusterId, members, movedTo, messages, whenCutOff, isChoiceOpen },
-        `${node} is a member as ${role}: ${members.join(', ')}`,
-        !!movedTo && `the previous data of this gateway is kept in ${movedTo}`,
-        messages > 0 &&
-          `it has ${plural(messages, 'undelivered message')}: after the start it drops those that the cluster took over, and delivers the others`,
-        settings.tryOut &&
-          'warning: this gateway is in demo mode and delivers no mail: remove tryOut from sealgate.yaml',
-        lines,
-        `start it now: ${startCommand(layout.root)}; it catches up with the others first`,
-      );
-      return !hasFailed;
-    },
-  }),
+  'cluster join': joinCommand,
 
   ...membershipCommands,
   ...endpointCommands,

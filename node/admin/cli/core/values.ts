@@ -109,6 +109,12 @@ export const splitList = (text: string, separator = /[\s,;]+/): string[] =>
 export const list = (item: string, separator?: RegExp) =>
   valueType(`${item},…`, (text) => splitList(text, separator));
 
+export const dnsName = valueType('NAME', (text, label) => {
+  if (!/^(?:[a-z0-9-]{1,63}\.)+[a-z][a-z0-9-]{0,62}$/i.test(text))
+    throw new UsageError(`${label} must be a DNS name such as gateway.example.org`);
+  return text.toLowerCase();
+});
+
 export const technology = serverValidated(['smime', 'openpgp']);
 
 /** Checked before the gateway is called, because it records some exports in the audit log. */

@@ -25,11 +25,14 @@ import { toNamedMembers } from '#node/cluster/membership/etcd/etcd-members.ts';
 import { ADMITTED_PREFIX, jsonBytes } from '#node/cluster/membership/etcd/member-keys.ts';
 import {
   type Admission,
+  type Candidate,
+  type CheckRequest,
   decodeCertificates,
   encodeCertificates,
   JOIN_REFUSALS,
   type JoinRefusal,
   type JoinRequest,
+  type Refusal,
 } from '#node/cluster/membership/join-protocol.ts';
 import { toMemberHosts } from '#node/cluster/membership/own-addresses.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -43,7 +46,7 @@ import {
 } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
-import { claimToken } from './join-token.ts';
+import { claimToken, inspectToken, type TokenRequest } from './join-token.ts';
 
 export interface AdmissionPorts {
   readonly quorum: Pick<KeyValueQuorum, 'txn' | 'range'>;
@@ -56,33 +59,17 @@ export interface AdmissionPorts {
   readonly nowMs: () => number;
 }
 
-const refuse = (refusal: JoinRefusal, detail = ''): Admission => ({ kind: 'refused', refusal, detail });
+const refuse = (refusal: JoinRefusal, detail = ''): Refusal => ({ kind: 'refused', refusal, detail });
 
 export async function admitMember(ports: AdmissionPorts, request: JoinRequest): Promise<Admission> {
-  const { quorum, ledger, keys, administration, gateways, file } = ports;
+  const { quorum, ledger, keys, administration, file } = ports;
   const atMs = ports.nowMs();
   try {
     const claimed = await claimToken(quorum, { id: request.tokenId, secret: request.secret }, request, atMs);
     if ('refusal' in claimed) return refuse(claimed.refusal);
-    const mismatch = checkClockAndVersion(request, atMs);
-    if (mismatch) return mismatch;
-    const logFormat = await loadState(ledger, logFormatDecider, LOG_FORMAT_STREAM);
-    if (request.reads < logFormat) return refuse('older-version', VERSION);
-    // A gateway admitted now would get only the old key and never the new one.
-    if (gateways.needsKeyRotation || isSwitchingOver(gateways.members)) return refuse('busy');
-    const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
-    if (keyStore.move) return refuse('busy');
-    if (keyStore.home === 'token' && !request.witness && !request.hasToken)
-      return refuse('no-security-module');
-    const { cluster } = gateways;
-    if (request.witness && cluster.status === 'formed' && !renewalForWitness(cluster)) return refuse('busy');
-    if (request.engine !== file.engine) return refuse('other-engine', file.engine);
-    const isExternal = file.engine === 'external';
-    if (!administration && !isExternal)
-      return refuse('not-a-voter', voterAddresses(gateways.members).join(', '));
     const { role } = claimed.token;
-    // A witness token admits only a witness, and a witness needs such a token.
-    if ((role === 'witness') !== request.witness) return refuse('wrong-token');
+    const refusal = await findRefusal(ports, request, role, atMs);
+    if (refusal) return refusal;
     const member = toMemberDetails(request);
     const { by: actor, reason } = claimed.token;
     const meta = { requestId: `join|${request.tokenId}`, actor, reason, atMs };
@@ -99,6 +86,7 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
       // Users of an external etcd are created by its operator.
       if (administration) await grantGatewayAccess(administration, etcdPrefix(file.clusterId), member.node);
       // A key stored in HSMs is delivered later, once the new gateway has published its token and that is trusted.
+      const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
       if (keyStore.home === 'software')
         await keys.distributeClusterKey({
           node: member.node,
@@ -131,11 +119,56 @@ export async function admitMember(ports: AdmissionPorts, request: JoinRequest): 
       },
     };
   } catch (error) {
-    const isQuorumLost =
-      error instanceof QuorumError || ['no-quorum', 'unresolved'].includes(errorCode(error) ?? '');
-    if (isQuorumLost) return refuse('no-quorum', (error as Error).message);
-    throw error;
+    return refuseWithoutQuorum(error);
   }
+}
+
+/** Returns why `admitMember` would refuse this machine, or null. Changes nothing. */
+export async function checkAdmission(ports: AdmissionPorts, request: CheckRequest): Promise<Refusal | null> {
+  const atMs = ports.nowMs();
+  try {
+    const { tokenId: id, secret, node } = request;
+    const found = await inspectToken(ports.quorum, { id, secret }, node, atMs);
+    return 'refusal' in found
+      ? refuse(found.refusal)
+      : await findRefusal(ports, request, found.token.role, atMs);
+  } catch (error) {
+    return refuseWithoutQuorum(error);
+  }
+}
+
+/** `role` is that of the token. */
+async function findRefusal(
+  { ledger, administration, gateways, file }: AdmissionPorts,
+  request: Candidate,
+  role: TokenRequest['role'],
+  atMs: number,
+): Promise<Refusal | null> {
+  const mismatch = checkClockAndVersion(request, atMs);
+  if (mismatch) return mismatch;
+  const logFormat = await loadState(ledger, logFormatDecider, LOG_FORMAT_STREAM);
+  if (request.reads < logFormat) return refuse('older-version', VERSION);
+  // A gateway admitted now would get only the old key and never the new one.
+  if (gateways.needsKeyRotation || isSwitchingOver(gateways.members)) return refuse('busy');
+  const keyStore = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
+  if (keyStore.move) return refuse('busy');
+  if (keyStore.home === 'token' && !request.witness && !request.hasToken) return refuse('no-security-module');
+  const { cluster } = gateways;
+  if (request.witness && cluster.status === 'formed' && !renewalForWitness(cluster)) return refuse('busy');
+  if (request.engine !== file.engine) return refuse('other-engine', file.engine);
+  if (!administration && file.engine !== 'external')
+    return refuse('not-a-voter', voterAddresses(gateways.members).join(', '));
+  // A witness token admits only a witness, and a witness needs such a token.
+  if ((role === 'witness') !== request.witness) return refuse('wrong-token');
+  return null;
+}
+
+/** Rethrows any other error. */
+function refuseWithoutQuorum(error: unknown): Refusal {
+  const isQuorumLost =
+    error instanceof QuorumError || ['no-quorum', 'unresolved'].includes(errorCode(error) ?? '');
+  if (isQuorumLost) return refuse('no-quorum', (error as Error).message);
+  throw error;
 }
 
 /** The token permits this, since it also grants the keys. It is recorded once per token. */
@@ -165,7 +198,7 @@ async function recordVersion(
   await quorum.txn({ compare: [], success: [{ type: 'put', key, value }] });
 }
 
-function checkClockAndVersion({ atMs: joinerTimeMs, version }: JoinRequest, atMs: number): Admission | null {
+function checkClockAndVersion({ atMs: joinerTimeMs, version }: Candidate, atMs: number): Refusal | null {
   const differenceMs = joinerTimeMs - atMs;
   if (Math.abs(differenceMs) > CLOCK_TOLERANCE_MS) {
     return refuse('clock', `${Math.round(differenceMs / 1000)}`);

@@ -35,6 +35,7 @@ import {
 import { discardFormation } from '#node/cluster/membership/generation/formation.ts';
 import { queryGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
 import {
+  type Candidate,
   decodeCertificates,
   encodeCertificates,
   JOINER_CERTIFICATES,
@@ -92,8 +93,7 @@ export interface JoinOptions {
 /** Rejects with ClusterError. */
 export async function joinCluster(options: JoinOptions): Promise<JoinResult> {
   const { settings, layout, address, nowMs } = options;
-  const token = parseJoinToken(options.token);
-  if (!token) throw new ClusterError('refused', 'This is not a token: sealgate cluster token prints one.');
+  const token = requireToken(options.token);
   await detectRemoval(layout);
   assertCanJoin(layout);
   const { external } = settings.cluster;
@@ -140,6 +140,23 @@ export async function joinCluster(options: JoinOptions): Promise<JoinResult> {
   };
 }
 
+export function requireToken(text: string): JoinToken {
+  const token = parseJoinToken(text);
+  if (!token) throw new ClusterError('refused', 'This is not a token: sealgate cluster token prints one.');
+  return token;
+}
+
+export const describeCandidate = (settings: Settings, token: JoinToken, atMs: number): Candidate => ({
+  tokenId: token.id,
+  secret: token.secret,
+  witness: false,
+  version: RELEASE,
+  atMs,
+  engine: settings.cluster.external ? 'external' : 'own',
+  reads: maxReadableFormat(),
+  hasToken: settings.hsm ? true : undefined,
+});
+
 /** A gateway that has been off since its removal does not know about it yet. */
 async function detectRemoval(layout: Layout): Promise<void> {
   const file = readClusterFile(layout);
@@ -156,7 +173,7 @@ async function detectRemoval(layout: Layout): Promise<void> {
 }
 
 /** Throws if this data directory must not join now. */
-function assertCanJoin(layout: Layout): void {
+export function assertCanJoin(layout: Layout): void {
   if (isWebmailOnly(layout))
     throw new ClusterError('refused', 'This machine is in webmail-only mode, and must not hold your keys.');
   const member = readClusterFile(layout);
@@ -213,20 +230,13 @@ function buildJoinRequest(
   const nodeKey = loadNodeKey(joiningFolder(layout));
   return {
     v: 1,
-    tokenId: token.id,
-    secret: token.secret,
-    witness: false,
+    ...describeCandidate(settings, token, nowMs()),
     node: pending.node,
     name: settings.node,
-    version: RELEASE,
-    atMs: nowMs(),
     publicKey: rawEd25519(createPrivateKey(pending.signingKey)).toString('base64url'),
     nodeKey: exportRawPublicKey(nodeKey).toString('base64url'),
     publicKeys: encodeCertificates(ensureNodeKeys(joiningFolder(layout), JOINER_CERTIFICATES)),
     ...ownAddresses(settings),
-    engine: settings.cluster.external ? 'external' : 'own',
-    reads: maxReadableFormat(),
-    ...(settings.hsm && { hasToken: true }),
   };
 }
 

@@ -71,27 +71,39 @@ export async function issueToken(
   return { text: `SG1.${caSha256}.${id}.${secret}`, expiresAtMs };
 }
 
+type TokenRefusal = { readonly refusal: 'wrong-token' | 'expired-token' | 'used-token' };
+
+/** Returns the token's record if the gateway `node` may use it, and leaves it unused. Rejects with QuorumError. */
+export async function inspectToken(
+  quorum: Pick<KeyValueQuorum, 'range'>,
+  token: Pick<JoinToken, 'id' | 'secret'>,
+  node: string | null,
+  atMs: number,
+): Promise<{ readonly token: TokenRecord; readonly modRevision: bigint } | TokenRefusal> {
+  const [entry] = (await quorum.range({ key: KEY_PREFIX + token.id })).values;
+  const record = entry ? parseRecord(entry.value) : null;
+  if (!entry || !record || !matchesSecret(record, token.secret)) return { refusal: 'wrong-token' };
+  if (record.usedBy && record.usedBy.node !== node) return { refusal: 'used-token' };
+  if (!record.usedBy && atMs > record.expiresAtMs) return { refusal: 'expired-token' };
+  return { token: record, modRevision: entry.modRevision };
+}
+
 /** Consumes the token for this gateway. Rejects with QuorumError. */
 export async function claimToken(
   quorum: Pick<KeyValueQuorum, 'txn' | 'range'>,
   token: Pick<JoinToken, 'id' | 'secret'>,
   { node, publicKey }: NonNullable<TokenRecord['usedBy']>,
   atMs: number,
-): Promise<
-  { readonly token: TokenRecord } | { readonly refusal: 'wrong-token' | 'expired-token' | 'used-token' }
-> {
+): Promise<{ readonly token: TokenRecord } | TokenRefusal> {
   const key = KEY_PREFIX + token.id;
   for (;;) {
-    const [entry] = (await quorum.range({ key })).values;
-    const record = entry ? parseRecord(entry.value) : null;
-    if (!entry || !record || !matchesSecret(record, token.secret)) return { refusal: 'wrong-token' };
-    if (record.usedBy) {
-      const isSameGateway = record.usedBy.node === node && record.usedBy.publicKey === publicKey;
-      return isSameGateway ? { token: record } : { refusal: 'used-token' };
-    }
-    if (atMs > record.expiresAtMs) return { refusal: 'expired-token' };
+    const found = await inspectToken(quorum, token, node, atMs);
+    if ('refusal' in found) return found;
+    const { token: record, modRevision } = found;
+    if (record.usedBy)
+      return record.usedBy.publicKey === publicKey ? { token: record } : { refusal: 'used-token' };
     const result = await quorum.txn({
-      compare: [{ key, modRevision: entry.modRevision }],
+      compare: [{ key, modRevision }],
       success: [{ type: 'put', key, value: encodeRecord({ ...record, usedBy: { node, publicKey } }) }],
     });
     if (result.succeeded) return { token: record };

@@ -6,7 +6,12 @@ import { createHash, X509Certificate } from 'node:crypto';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect as connectTls, type DetailedPeerCertificate } from 'node:tls';
 import { ClusterError, clusterRefusalError } from '#node/cluster/administration/cluster-error.ts';
+import { isNameError } from '#node/cluster/membership/gateway-ports.ts';
 import {
+  type Candidate,
+  type CheckRequest,
+  type CheckResponse,
+  checkResponseSchema,
   type JoinRefusal,
   type JoinRequest,
   type JoinResponse,
@@ -55,15 +60,41 @@ export async function requestJoin(
   request: JoinRequest,
   onWait?: (reason: string) => void,
 ): Promise<AdmittedResponse> {
+  const reply = await post(address, '/join', token, request, onWait);
+  if (reply === null) throw refusalError('malformed', '', request);
+  return { ...joinResponseSchema.parse(reply.body), shadow: reply.shadow };
+}
+
+/** Like `requestJoin`, but changes nothing. Returns null if the member runs an earlier release. */
+export async function requestCheck(
+  address: string,
+  token: JoinToken,
+  request: CheckRequest,
+  onWait?: (reason: string) => void,
+): Promise<CheckResponse | null> {
+  const reply = await post(address, '/join/check', token, request, onWait);
+  return reply && checkResponseSchema.parse(reply.body);
+}
+
+/** Null if the member does not understand the request. */
+type MemberReply = { readonly body: unknown; readonly shadow: string | null } | null;
+
+async function post(
+  address: string,
+  path: JoinTarget['path'],
+  token: JoinToken,
+  request: Candidate,
+  onWait?: (reason: string) => void,
+): Promise<MemberReply> {
   const createdMs = performance.now();
   const [host, port] = splitAddress(address);
   if (host === '' || !/^\d{1,5}$/.test(port))
     throw new ClusterError('refused', `${address} is not HOST:PORT.`);
   const caPem = await fetchPinnedCa(host, Number(port), token);
-  const send = (): Promise<AdmittedResponse> => {
+  const send = (): Promise<MemberReply> => {
     // The member would take the time spent waiting for a difference between the clocks.
     const atMs = request.atMs + Math.round(performance.now() - createdMs);
-    return sendOnce({ address, host, port, caPem }, { ...request, atMs });
+    return sendOnce({ address, host, port, path, caPem }, { ...request, atMs });
   };
   return whileMemberIsBusy(
     () => retryFor(send, NO_QUORUM_WINDOW_MS, ({ code }) => code === 'no-quorum'),
@@ -75,14 +106,15 @@ interface JoinTarget {
   readonly address: string;
   readonly host: string;
   readonly port: string;
+  readonly path: '/join' | '/join/check';
   /** The CA that the token names, PEM. */
   readonly caPem: string;
 }
 
 async function sendOnce(
-  { address, host, port, caPem }: JoinTarget,
-  request: JoinRequest,
-): Promise<AdmittedResponse> {
+  { address, host, port, path, caPem }: JoinTarget,
+  request: Candidate,
+): Promise<MemberReply> {
   const session = connectHttp2(`https://${host.includes(':') ? `[${host}]` : host}:${port}`, {
     ca: caPem,
     minVersion: 'TLSv1.3',
@@ -92,7 +124,7 @@ async function sendOnce(
   session.on('error', () => {}); // `exchange` reports the error.
   try {
     const body = Buffer.from(JSON.stringify(request));
-    const headers = { ':method': 'POST', ':path': '/join', 'content-type': 'application/json' };
+    const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/json' };
     const stream = session.request(headers);
     const {
       status,
@@ -100,9 +132,9 @@ async function sendOnce(
       body: response,
     } = await exchange(stream, { body, timeoutMs: JOIN_TIMEOUT_MS });
     const parsed: unknown = JSON.parse(response.toString('utf8') || 'null');
-    if (status === 200)
-      return { ...joinResponseSchema.parse(parsed), shadow: responseHeaders[SHADOW_HEADER] ?? null };
+    if (status === 200) return { body: parsed, shadow: responseHeaders[SHADOW_HEADER] ?? null };
     const refusal = joinRefusalSchema.safeParse(parsed);
+    if (refusal.data?.refusal === 'malformed') return null;
     if (refusal.success) throw refusalError(refusal.data.refusal, refusal.data.detail, request);
     throw new ClusterError(
       'not-now',
@@ -131,10 +163,19 @@ function fetchPinnedCa(host: string, port: number, token: JoinToken): Promise<st
       socket.destroy();
       reject(error);
     };
-    const failUnreachable = (reason: string): void =>
-      fail(new ClusterError('unreachable', `No member of a cluster answers on ${host}:${port}: ${reason}`));
+    const failUnreachable = (reason: string, code?: string): void => {
+      const remedy = isNameError(code)
+        ? `Add ${host} to DNS.`
+        : `Check that the gateway runs there, and allow TCP port ${port} from this machine to it.`;
+      fail(
+        new ClusterError(
+          'unreachable',
+          `No member of a cluster answers on ${host}:${port}: ${reason}\n${remedy}`,
+        ),
+      );
+    };
     socket.setTimeout(CONNECT_TIMEOUT_MS, () => failUnreachable(`silent for ${CONNECT_TIMEOUT_MS / 1000} s`));
-    socket.once('error', (error) => failUnreachable(error.message));
+    socket.once('error', (error: NodeJS.ErrnoException) => failUnreachable(error.message, error.code));
     socket.once('secureConnect', () => {
       const presented = toDerChain(socket.getPeerCertificate(true));
       const pinnedCa = presented.find(
@@ -164,7 +205,7 @@ function toDerChain(first: DetailedPeerCertificate): Buffer[] {
   return chain;
 }
 
-function refusalError(refusal: JoinRefusal, detail: string, { atMs }: JoinRequest): ClusterError {
+function refusalError(refusal: JoinRefusal, detail: string, { atMs }: Candidate): ClusterError {
   const refused = (message: string): ClusterError => new ClusterError('refused', message);
   switch (refusal) {
     case 'wrong-token':

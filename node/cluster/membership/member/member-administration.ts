@@ -11,7 +11,7 @@ import type { CaKeys } from '#node/cluster/membership/authorities/issue-certific
 import type { ClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { readmitMember } from '#node/cluster/membership/generation/readmit-member.ts';
 import { requestGeneration } from '#node/cluster/membership/generation/request-generation.ts';
-import { admitMember } from '#node/cluster/membership/join/admission.ts';
+import { admitMember, checkAdmission } from '#node/cluster/membership/join/admission.ts';
 import { issueToken } from '#node/cluster/membership/join/join-token.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { type DrainState, isDrained, requestDrain } from '#node/cluster/shadow/protocol/drain-protocol.ts';
@@ -59,6 +59,7 @@ export function createMemberAdministration(ports: MemberAdministrationPorts): Cl
       });
     },
     admit: (request) => admitMember({ ...currentPorts(), file: ports.file() }, request),
+    checkAdmission: (request) => checkAdmission({ ...currentPorts(), file: ports.file() }, request),
     remove: (request, meta) => removeMember(ports, request, meta),
     readmit: (node, request) => readmitMember(currentPorts(), node, request),
     recover: (request, meta) => requestGeneration(ports, request, meta),

@@ -79,6 +79,7 @@ export async function openReadOnly(
       formCluster: rejectNoQuorum,
       createToken: rejectNoQuorum,
       admit: async () => ({ kind: 'refused', refusal: 'no-quorum', detail: reason }),
+      checkAdmission: async () => ({ kind: 'refused', refusal: 'no-quorum', detail: reason }),
       readmit: async () => ({ kind: 'refused', refusal: 'no-quorum', detail: reason }),
       remove: rejectNoQuorum,
       recover: rejectNoQuorum,

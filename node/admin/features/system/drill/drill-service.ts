@@ -176,6 +176,9 @@ export function createFailoverDrill(
     for (const server of servers)
       if (new Set(certificateSets.map((byServer) => byServer[server])).size > 1)
         obstacles.push(drillNote('certificates', { server }));
+    const lacksCertificate = certificateSets.some(({ webmail }) => webmail === 'none');
+    if (servers.has('webmail') && lacksCertificate && !settings.webmail?.behindTls)
+      obstacles.push(drillNote('webmail-without-tls'));
     const routes = await testRoutes(gateways.filter(({ facts }) => facts !== null));
     obstacles.push(...routes.obstacles);
     const names = gateways.map(({ name }) => name);
