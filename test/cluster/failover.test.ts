@@ -15,15 +15,8 @@ import { setTimeout as wait } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
 import type { DrillReport } from '#domain/admin/system/drill-report.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
-import {
-  type HaPair,
-  HOSTS,
-  haPair,
-  LATE_PORT,
-  type Member,
-  SERVICE,
-  WEBMAIL_URL,
-} from '#test/support/cluster/ha-pair.ts';
+import { HOSTS, type Member, SERVICE } from '#test/support/cluster/guide-pair.ts';
+import { type HaPair, haPair, LATE_PORT, PORTAL_URL } from '#test/support/cluster/ha-pair.ts';
 import { describeInOwnNetwork } from '#test/support/cluster/own-network.ts';
 import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
 import { type CapturedMail, mailCatcher } from '#test/support/gateway/mail-catcher.ts';
@@ -217,7 +210,7 @@ async function firstPdf(route: Route, user: string, recipient: string) {
   );
   assert.match(reader.text(pdf, password), /The secret text/);
   return async (): Promise<void> => {
-    const visitor = portalVisitor(`https://${SERVICE}`);
+    const visitor = portalVisitor(PORTAL_URL);
     const signedIn = await visitor.signIn(reader.link(pdf, password), password);
     assert.equal(signedIn.status, 303, await signedIn.text());
     const cookie = extractCookie(signedIn);
@@ -235,7 +228,7 @@ async function newWebmailAccount(route: Route, user: string, recipient: string) 
   );
   await arrival(recipient, () => true);
   return async (): Promise<void> => {
-    const signedIn = await visitorAt(WEBMAIL_URL).signIn(recipient, password);
+    const signedIn = await visitorAt(`https://${SERVICE}`).signIn(recipient, password);
     assert.equal(signedIn.status, 303, await signedIn.text());
   };
 }
@@ -365,7 +358,7 @@ describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () 
       const other = gateway === 'gateway-1' ? 'gateway-2' : 'gateway-1';
       assert.deepEqual(
         measurements.map(({ service, answeredBy }) => `${service} ${answeredBy}`),
-        ['smtp', 'portal', 'key-server', 'admin-ui'].map((service) => `${service} ${other}`),
+        ['smtp', 'webmail', 'portal', 'key-server', 'admin-ui'].map((service) => `${service} ${other}`),
       );
     }
     assert.deepEqual([report.rounds.length, pair.holders()], [2, holders]);

@@ -1,82 +1,35 @@
 /**
- * The pair of docs/guides/high-availability.md, set up with the guide's commands, and its surroundings: Postfix as the
- * mail server, HAProxy beside the virtual IP address, a webmail server, and one SMTP server that stands for all
- * mailboxes. Call it inside `describeInOwnNetwork`.
+ * The pair of docs/guides/high-availability.md, set up with the guide's commands, and then given what the guide leaves
+ * out: the portal, the key server, a test's own rules, and HAProxy beside the virtual IP address.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setDefaultCACertificates } from 'node:tls';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
-import { mailCatcher } from '../gateway/mail-catcher.ts';
 import { until } from '../gateway/until.ts';
 import { runHaproxy } from '../haproxy.ts';
-import { postconfLines, postfix } from '../node/mail/send/real-servers.ts';
-import { subnet } from '../subnet.ts';
-import { tlsServerFiles } from '../tls-server-files.ts';
-import type { GuideMachineName } from './guide-commands.ts';
-import { type SubnetGateway, subnetGateway } from './subnet-gateway.ts';
+import type { GuideHooks } from './guide-commands.ts';
+import {
+  guidePair,
+  HOSTS,
+  type Member,
+  PAIR_GUIDE,
+  type PairOptions,
+  SERVICE,
+  SMART_HOST_PORT,
+  toCidr,
+} from './guide-pair.ts';
 
-export const SERVICE = 'secure.example.com';
-export const HOSTS = {
-  [SERVICE]: '192.0.2.10',
-  'gateway-1.example.com': '192.0.2.11',
-  'gateway-2.example.com': '192.0.2.12',
-  'balancer.example.com': '192.0.2.20',
-  'mail.example.com': '192.0.2.25',
-  'webmail.example.com': '192.0.2.80',
-} as const;
-export const WEBMAIL_URL = 'http://webmail.example.com:8445';
+export const PORTAL_URL = `https://${SERVICE}:8443`;
 /** Mail for `late.example` is routed here, where nothing listens unless a test does. */
 export const LATE_PORT = 2600;
 
-const SMART_HOST_PORT = 2587;
 const SETTLE_MS = 240_000;
-const REASON = ['--reason', 'high availability'];
-const toCidr = (host: keyof typeof HOSTS): string => `${HOSTS[host]}/24`;
 
 export type HaPair = Awaited<ReturnType<typeof haPair>>;
 
-export interface PairOptions {
-  /** Additional environment variables for each machine. */
-  readonly env?: Partial<Record<GuideMachineName, Readonly<Record<string, string>>>>;
-}
-
-export async function haPair(rules: RuleSet['rules'], { env }: PairOptions = {}) {
-  const folder = mkdtempSync(join(tmpdir(), 'sealgate-pair-'));
-  const network = subnet();
-  network.attach(toCidr('mail.example.com'));
-  const mailboxes = await mailCatcher('0.0.0.0', SMART_HOST_PORT);
-  const [first, second] = (['gateway-1', 'gateway-2'] as const).map((node) => {
-    const hostname = `${node}.example.com` as const;
-    const cluster = {
-      peer: { address: HOSTS[hostname], advertise: `${hostname}:2528` },
-      etcd: { address: HOSTS[hostname], advertiseHost: hostname },
-    };
-    const settings = { node, hostname, cluster, ...(node === 'gateway-1' && { tryOut: true }) };
-    return Object.assign(
-      subnetGateway(network.add(toCidr(hostname)), join(folder, node), settings, {
-        hostname: node,
-        env: env?.[node],
-      }),
-      {
-        node,
-        hostname,
-      },
-    );
-  }) as [Member, Member];
-  const webmail = subnetGateway(
-    network.add(toCidr('webmail.example.com')),
-    join(folder, 'webmail'),
-    {
-      hostname: 'webmail.example.com',
-      webmail: { address: '0.0.0.0', linkAddress: '0.0.0.0', freeBytesMin: 0 },
-    },
-    { hostname: 'webmail' },
-  );
-  const output = (): string =>
-    [first, second].map((gateway) => `── ${gateway.node}\n${gateway.output().slice(-6000)}`).join('\n');
+/** The drill is left to the test. */
+export async function haPair(rules: RuleSet['rules'], options: PairOptions & GuideHooks = {}) {
+  const pair = await guidePair(options);
+  const { first, second, output } = pair;
 
   /** Waits until the command succeeds on both gateways. */
   async function succeedsOnBoth(...words: string[]): Promise<void> {
@@ -91,68 +44,26 @@ export async function haPair(rules: RuleSet['rules'], { env }: PairOptions = {})
     }
   }
 
-  await first.powerOn();
-  await setUpFirst(first, rules);
-  const [, address = '', token = ''] =
-    /sealgate cluster join (\S+) (\S+)/.exec(await first.sealgate('cluster', 'token')) ?? [];
-  await second.sealgate('cluster', 'join', address, token);
-  await second.powerOn();
-  await succeedsOnBoth('cluster');
-  await first.sealgate(
-    'cluster',
-    'address',
-    'set',
-    '--name',
-    SERVICE,
-    '--addresses',
-    toCidr(SERVICE),
-    ...REASON,
-  );
-  const tls = tlsServerFiles(folder, `DNS:${SERVICE}`);
-  setDefaultCACertificates([readFileSync(tls.root, 'utf8')]);
-  for (const server of ['portal', 'web']) {
-    await succeedsOnBoth('cluster', 'address');
-    await first.sealgate('system', 'upload-certificate', server, tls.chain, tls.key, '--shared', ...REASON);
-  }
-  await webmail.startWebmail();
-  await succeedsOnBoth('config', 'compare');
-  await first.sealgate('webmail', 'add', 'dmz', /SGW1\.\S+/.exec(webmail.output())?.[0] ?? '');
-  await first.sealgate('webmail', 'set-policy', 'url=https://webmail.example.com/', ...REASON);
-
-  const commands = await first.sealgate('cluster', 'mail-settings', '--for', 'postfix');
-  const [parameters, services] = postconfLines(commands);
-  const mailServer = await postfix(
-    [
-      'inet_interfaces = all',
-      'smtp_host_lookup = native', // There is no DNS.
-      'relay_domains = example.com',
-      `transport_maps = inline:{example.com=smtp:[127.0.0.1]:${SMART_HOST_PORT}}`,
-      ...parameters,
-    ],
-    [
-      `${HOSTS['mail.example.com']}:25 inet n - n - - smtpd`,
-      'scache unix - - n - 1 scache',
-      'showq unix n - n - - showq',
-      ...services,
-    ],
+  await pair.follow(
+    PAIR_GUIDE.filter(({ text }) => !text.includes('cluster drill')),
+    {
+      ...options,
+      async after(command) {
+        if (command.text.includes('setup apply')) await addServices(first, rules);
+        await options.after?.(command);
+      },
+    },
   );
   const haproxy = await runHaproxy(
     await first.sealgate('cluster', 'haproxy'),
-    network.add(toCidr('balancer.example.com')),
+    pair.network.add(toCidr('balancer.example.com')),
   );
 
   return {
-    first,
-    second,
-    /** For `runGuide`. */
-    machines: { 'gateway-1': first, 'gateway-2': second },
-    mailServer,
+    ...pair,
+    mailServer: pair.mailServer(),
     haproxy,
-    mailboxes,
-    folder,
-    output,
     succeedsOnBoth,
-    holders: () => [first, second].filter(({ machine }) => machine.has(toCidr(SERVICE))),
     /** Waits until both gateways have merged what they did offline, and have the same log. */
     async converged(): Promise<void> {
       let heads: string[] = [];
@@ -174,40 +85,20 @@ export async function haPair(rules: RuleSet['rules'], { env }: PairOptions = {})
       );
     },
     async remove(): Promise<void> {
-      await Promise.all([first, second, webmail].map((gateway) => gateway.powerOff()));
-      await Promise.all([haproxy.stop(), mailServer.stop()]);
-      rmSync(folder, { recursive: true, force: true });
+      await haproxy.stop();
+      await pair.remove();
     },
   };
 }
 
-export type Member = SubnetGateway & { readonly node: string; readonly hostname: string };
-
-async function setUpFirst({ sealgate, file }: Member, rules: RuleSet['rules']): Promise<void> {
+async function addServices({ sealgate, file }: Member, rules: RuleSet['rules']): Promise<void> {
   const mailServer = HOSTS['mail.example.com'];
-  const answers = {
-    domains: ['example.com'],
-    mailServer: { kind: 'postfix', host: mailServer, port: 25, tls: 'none', peers: [mailServer] },
-    listen: { address: '0.0.0.0', insidePort: 2525, outsidePort: 25 },
-    nextHop: { kind: 'relay', host: mailServer, port: SMART_HOST_PORT, tls: 'none' },
-    rules: { book: 'where-possible' },
-    authority: {
-      kind: 'own',
-      organization: 'Example Ltd',
-      country: 'NL',
-      crlUrl: `http://${SERVICE}/crl/internal.crl`,
-    },
-  };
-  await sealgate('setup', 'load', file('answers.yaml', answers));
-  await sealgate('setup', 'apply', '--leave-demo', ...REASON);
-  const set = (name: string, value: unknown) =>
-    sealgate('config', 'set', name, JSON.stringify(value), ...REASON);
+  const set = (name: string, value: unknown) => sealgate('config', 'set', name, JSON.stringify(value));
   const proxyProtocol = [HOSTS['balancer.example.com']];
   const address = '0.0.0.0';
-  await set('web.tls', 'own-ca');
-  await set('web.address', address);
-  await set('portal', { address, port: 443, proxyProtocol });
-  await set('publish', { address, httpPort: 80, tls: 'own-ca', proxyProtocol });
+  await set('webmail', { builtIn: true, address, port: 443, proxyProtocol });
+  await set('portal', { address, port: 8443, proxyProtocol });
+  await set('publish', { address, tls: 'own-ca', proxyProtocol });
   await set('web.proxyProtocol', proxyProtocol);
   await set('health', { address });
   await set('receive.listeners', [
@@ -220,12 +111,6 @@ async function setUpFirst({ sealgate, file }: Member, rules: RuleSet['rules']): 
     { domain: '*', host: mailServer, port: SMART_HOST_PORT, tls: 'none' },
   ]);
   await sealgate('policy', 'draft', file('rules.yaml', { version: 1, commands: {}, rules }));
-  await sealgate('policy', 'publish', ...REASON);
-  await sealgate(
-    'pdf',
-    'set-policy',
-    file('pdf.yaml', { portalUrl: `https://${SERVICE}`, singleSignIn: false }),
-    ...REASON,
-  );
-  await sealgate('cluster', 'init', ...REASON);
+  await sealgate('policy', 'publish', '--reason', 'test');
+  await sealgate('pdf', 'set-policy', file('pdf.yaml', { portalUrl: PORTAL_URL, singleSignIn: false }));
 }
