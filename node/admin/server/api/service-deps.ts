@@ -14,6 +14,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SystemQueuePorts } from '#node/storage/queue/queue-writer.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from './admin-request.ts';
+import { MISSING_KEY_TEXTS } from './missing-key.ts';
 import { type PlainTextCode, quotedText } from './refusal-text.ts';
 import { sortedRows } from './sorted-rows.ts';
 
@@ -167,6 +168,8 @@ function toKnownRefusal(error: Error & { code?: string }): Error {
   switch (error.code) {
     case 'disconnected':
     case 'unavailable':
+      if (MISSING_KEY_TEXTS.some((text) => error.message.includes(text)))
+        return new AdminRefusal('unavailable', 'hsm.keyLost');
       return new AdminRefusal('unavailable', 'general.processNotResponding');
     case 'version-conflict':
       return new AdminRefusal('conflict', 'general.changed');

@@ -7,9 +7,9 @@ import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { reason as createReason, formatReason } from '#domain/policy/reasons.ts';
 import { seatUsageWarning } from '#domain/users/seats.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
+import { MISSING_KEY_TEXTS } from '#node/admin/server/api/missing-key.ts';
 import { READER_NOT_STARTED } from '#node/formats/inspection/port.ts';
 import { getMailFlowRole } from '#node/host/supervisor/process-table.ts';
-import { KEY_NOT_IN_HSM_MESSAGE } from '#node/pki/keys/keys-error.ts';
 import { SCAN_PENDING } from '#node/platform/fetch/scanners/port.ts';
 import { conditionAlert, memberAlerts, offlineAlerts } from './cluster-alerts.ts';
 import { hsmKeyAlert } from './hsm-key-alerts.ts';
@@ -26,9 +26,7 @@ const WAIT_CAUSES = [
   { context: 'reader', text: READER_NOT_STARTED },
   { context: 'revocation', text: REVOCATION_FAILED },
   { context: 'scan', text: SCAN_PENDING },
-  { context: 'key', text: KEY_NOT_IN_HSM_MESSAGE },
-  { context: 'key', text: 'is in an HSM, and no HSM is set up on this gateway' },
-  { context: 'key', text: 'the token has no such private key' },
+  ...MISSING_KEY_TEXTS.map((text) => ({ context: 'key', text })),
 ];
 
 /** Critical ones first. */

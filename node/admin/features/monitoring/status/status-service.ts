@@ -5,8 +5,7 @@ import { join } from 'node:path';
 import type { PdfWait } from '#domain/mail/stages.ts';
 import { isBelowFloor } from '#domain/policy/planning/below-floor.ts';
 import { buildLimitRows } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
-import { loadJudgedKeys } from '#node/admin/features/pki/key-availability/key-availability.ts';
-import { summarizeRisks } from '#node/admin/features/pki/key-availability/key-risks.ts';
+import { createRiskReader } from '#node/admin/features/pki/key-availability/risk-reader.ts';
 import { createClusterSummary } from '#node/admin/features/system/cluster/cluster-members.ts';
 import { findDirectoryProblems } from '#node/admin/features/users/directory-sync/directory-problems.ts';
 import { type AlertSources, collectAlerts } from '#node/admin/server/api/alert-source.ts';
@@ -55,6 +54,7 @@ export function statusService(
   const { settings, layout, ledger } = deps;
   const hsm = createHsmConsoleClient(layout);
   const summary = createClusterSummary(deps, deps.cluster, deps.peerProxy);
+  const readKeyRisks = createRiskReader(deps);
   const expiries = cached(settings, () => listExpiries(deps, Date.now(), 0));
   const invalidFiles = cached(settings, () => findInvalidCertificateFiles(settings));
   const firstExpiries = cached(settings, () =>
@@ -117,7 +117,7 @@ export function statusService(
         },
         line: withPdfWaits(readPipelineState(layout), quarantineEntries),
         undecidedKeys: { count: undecided.length, address: undecided[0]?.address ?? '' },
-        hsmKeys: hasLedger ? await loadJudgedKeys(deps).then(summarizeRisks, () => null) : null,
+        hsmKeys: hasLedger ? await readKeyRisks().catch(() => null) : null,
         ending: summarizeExpiring(expiries(), Date.now()),
         firstEndsMs: firstExpiries(),
         backupAtMs: deps.models.backups.findLastTested(settings.node)?.begunAt ?? null,
@@ -127,7 +127,7 @@ export function statusService(
         approvalsWaiting: countPendingApprovals(deps.models.approvals),
         seats: deps.models.users.seats(),
         directories: findDirectoryProblems(deps.models.directories.all(), Date.now()),
-        authorities: listCaWarnings(deps.models.cas, Date.now()),
+        authorities: listCaWarnings({ listActive: () => listMaintainedCas(deps.models) }, Date.now()),
         copies: isProcessEnabled('peer', settings, layout) ? readCounts(layout.shadowCounts) : null,
         limits: buildLimitRows(deps.models.connectionPolicy.limits, settings).filter(
           ({ from }) => from === 'log',
@@ -222,6 +222,10 @@ function isSpoolBroken(layout: Layout): boolean {
 function countFiles(folder: string, suffix: string): number {
   return existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(suffix)).length : 0;
 }
+
+/** Nothing can be done about the CRL of a CA whose key an operator has given up. */
+const listMaintainedCas = ({ cas, keyRisks }: ReadModels) =>
+  [...cas.listActive()].filter(({ facts }) => !keyRisks.accepted.lostKeyIds.includes(facts.keyId));
 
 /** Counts only requests whose action still requires approval. */
 const countPendingApprovals = (approvals: ReadModels['approvals']): number =>

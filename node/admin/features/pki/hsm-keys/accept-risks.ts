@@ -14,8 +14,9 @@ import {
 } from '#node/admin/features/pki/key-availability/key-availability.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, recordSetting } from '#node/admin/server/api/service-deps.ts';
+import { ownerName } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { ownerName, selectKeys } from './import-keys.ts';
+import { selectKeys } from './import-keys.ts';
 
 export interface AcceptanceRequest {
   /** The terms of `hsm import`. */

@@ -19,16 +19,10 @@ import { awaitReadModels, type ServiceDeps, throwRefusal } from '#node/admin/ser
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { readKeyStoragePolicy } from '#node/pki/ca/generate-key.ts';
 import type { HsmKeyUsage } from '#node/pki/keys/port.ts';
+import { ownerName } from '#projections/own-keys.ts';
 import { type AcceptanceRequest, acceptRisks } from './accept-risks.ts';
 import { createHandleReconciler, type HandleCheckResult } from './find-handles.ts';
-import {
-  eraseCopies,
-  findSealedCopies,
-  importKeys,
-  ownerName,
-  planErasure,
-  planImport,
-} from './import-keys.ts';
+import { eraseCopies, findSealedCopies, importKeys, planErasure, planImport } from './import-keys.ts';
 import { requireReadyToken } from './own-token.ts';
 import { type StorageChoiceRequest, setStoragePolicy } from './storage-choice.ts';
 

@@ -13,7 +13,6 @@ import type { Message } from '#domain/kernel/text/message.ts';
 import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import {
   hasSealedCopy,
-  hasSuccessor,
   isImported,
   type KeyDetails,
   type KeyUsage,
@@ -29,7 +28,7 @@ import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/
 import { DECRYPTION_USES, hsmKeyType, SIGNING_USES } from '#node/pki/hsm/key-types.ts';
 import type { HsmStatus } from '#node/pki/hsm/port.ts';
 import { errorCode, loadState, metaForStep } from '#node/storage/ledger/execute.ts';
-import type { OwnKey } from '#projections/own-keys.ts';
+import { isSuperseded, type OwnKey, ownerName } from '#projections/own-keys.ts';
 
 export interface HsmImportRow {
   readonly keyId: string;
@@ -48,9 +47,6 @@ export interface HsmImportRow {
 type Models = Pick<ServiceDeps['models'], 'ownKeys' | 'cas'>;
 
 const GROUPS: readonly string[] = [...HSM_KEY_KINDS, 'imported', 'all'];
-
-export const ownerName = ({ owner }: KeyDetails): string =>
-  owner.kind === 'person' ? owner.address : owner.id;
 
 function toRow({ facts }: OwnKey, problem: Note | null): HsmImportRow {
   const { keyId, technology, usage } = facts;
@@ -90,9 +86,6 @@ export function selectKeys({ ownKeys }: Models, rawTerms: readonly string[]): Ow
   const identities = new Set(matching.map(keyIdentity));
   return allKeys.filter((key) => identities.has(keyIdentity(key)));
 }
-
-/** The record of a user's OpenPGP key from before a renewal. Its successor has all its parts. */
-export const isSuperseded = (key: OwnKey): boolean => key.facts.owner.kind === 'person' && hasSuccessor(key);
 
 const isRoot = ({ owner }: KeyDetails): boolean => owner.kind === 'authority' && owner.id === ROOT_CA_ID;
 

@@ -17,8 +17,9 @@ import { listCertifiedKeys, selectCurrentSmimeKeys } from '#node/pki/ca/certifie
 import { readKeyStoragePolicy } from '#node/pki/ca/generate-key.ts';
 import { canReplaceRoot } from '#node/pki/ca/replace-root.ts';
 import type { ActiveCa } from '#projections/authorities.ts';
+import { ownerName } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { isNamed, ownerName, selectKeys } from './import-keys.ts';
+import { isNamed, selectKeys } from './import-keys.ts';
 
 export type ReplacementStep =
   | { readonly kind: 'root' }

@@ -16,7 +16,7 @@ import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts
 import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { replaceRoot } from '#node/pki/ca/replace-root.ts';
 import { errorCode, metaForStep } from '#node/storage/ledger/execute.ts';
-import { ownerName } from './import-keys.ts';
+import { ownerName } from '#projections/own-keys.ts';
 import type { Replacement, ReplacementStep } from './replacement-plan.ts';
 
 export interface StepDeps extends AvailabilityDeps {

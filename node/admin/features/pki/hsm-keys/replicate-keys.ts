@@ -10,7 +10,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readKeyStoragePolicy } from '#node/pki/ca/generate-key.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { errorCode, execute, loadState } from '#node/storage/ledger/execute.ts';
-import { isSuperseded } from './import-keys.ts';
+import { isSuperseded } from '#projections/own-keys.ts';
 
 const POLL_MS = 5_000;
 /** A single key may be broken; this many failures in a row mean that a token or the gateway is unreachable. */

@@ -85,6 +85,7 @@ it('does not say that a CA issues when no gateway has its key', async () => {
   assert.match(await expectSuccess(run('ca', 'list')), /issues for people/);
   const move = { type: 'MoveKeyToHsm', gateway: 'removed', uri: 'pkcs11:token=lost' } as const;
   await perform(web.deps, keyRecordDecider, keyStream(keyId), move, web.by());
+  await web.deps.keys.testHsmKey({ keyId }); // Evicts the software key from memory.
   const list = await expectSuccess(run('ca', 'list'));
   assert.doesNotMatch(list, /issues for people/);
   assert.match(list, new RegExp(`${authorityId} .*no gateway has its key`));
@@ -92,4 +93,19 @@ it('does not say that a CA issues when no gateway has its key', async () => {
     (await run('status')).out,
     new RegExp(`!! 1 HSM key is not available on any gateway. Affected: ${authorityId}`),
   );
+  assert.match((await run('keys', 'create', 'ben@example.org')).err, /needs an HSM key that no gateway has/);
+});
+
+it('stops warning about the CRL of a replaced CA once the loss of its key is accepted', async (t) => {
+  await expectSuccess(run('ca', 'create', '--reason', 'its key is lost'));
+  const { crl, facts } = [...web.deps.models.cas.listActive()].find((ca) => ca.facts.purpose === 'people')!;
+  const isWarned = async (): Promise<boolean> => {
+    const clock = t.mock.method(Date, 'now', () => crl!.nextUpdate);
+    const { authorities } = await web.services.status.status().finally(() => clock.mock.restore());
+    return authorities.some(({ name }) => name === facts.subject);
+  };
+  assert.equal(await isWarned(), true);
+  await expectSuccess(run('hsm', 'accept', facts.authorityId, '--lost', '--reason', 'test'));
+  assert.equal(await isWarned(), false);
+  assert.doesNotMatch((await run('status')).out, /not available on any gateway/);
 });

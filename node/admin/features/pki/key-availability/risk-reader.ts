@@ -1,0 +1,18 @@
+/** The HSM keys at risk, for the status, which load balancers and the admin UI poll. */
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { type AvailabilityDeps, loadJudgedKeys } from './key-availability.ts';
+import { type KeyRiskSummary, summarizeRisks } from './key-risks.ts';
+
+const CACHE_MS = MINUTE_MS;
+
+/** Judges the keys again when the event log has changed. Without a change, only a pending key cannot wait a minute. */
+export function createRiskReader(deps: AvailabilityDeps): () => Promise<KeyRiskSummary> {
+  let last: { readonly summary: KeyRiskSummary; readonly revision: bigint; readonly atMs: number } | null =
+    null;
+  return async () => {
+    const { revision } = deps.models;
+    if (last?.revision !== revision || last.summary.pending > 0 || performance.now() - last.atMs > CACHE_MS)
+      last = { summary: summarizeRisks(await loadJudgedKeys(deps)), revision, atMs: performance.now() };
+    return last.summary;
+  };
+}
