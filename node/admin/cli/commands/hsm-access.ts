@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import { type GatewayToken, KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/master-key-store.ts';
+import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { HsmUnitError, handOverSoftHsmFolder, hasHsmUnit } from '#node/host/systemd/hsm-unit.ts';
 import { AddonError, ensureAddon } from '#node/pki/hsm/addon.ts';
@@ -57,6 +58,7 @@ export interface MemberToken {
   readonly node: string;
   readonly name: string;
   readonly isSelf: boolean;
+  readonly isBeingReplaced: boolean;
   /** Undefined until the gateway has published it. */
   readonly token: GatewayToken | undefined;
 }
@@ -69,6 +71,7 @@ export async function readMemberTokens(context: CommandContext): Promise<MemberT
     const self = await ledger.identity();
     const cluster = await loadState(ledger, clusterDecider, CLUSTER_STREAM);
     const { tokens } = await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM);
+    const replacement = await loadState(ledger, replacementDecider, REPLACEMENT_STREAM);
     const members =
       cluster.status === 'single'
         ? [{ node: self.node, name: context.settings.node }]
@@ -77,6 +80,7 @@ export async function readMemberTokens(context: CommandContext): Promise<MemberT
       node,
       name,
       isSelf: node === self.node,
+      isBeingReplaced: node === replacement?.node,
       token: tokens.find((token) => token.node === node),
     }));
   });

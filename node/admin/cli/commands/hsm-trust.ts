@@ -79,12 +79,12 @@ export interface TrustPlan {
   readonly problems: readonly string[];
 }
 
-/** A token that this gateway shares needs no trust. One that would disclose the keys never gets it. */
+/** A token that this gateway shares needs no trust. One that would disclose the keys, or may be lost, never gets it. */
 export function planTrust(members: readonly MemberToken[]): TrustPlan {
   const own = members.find(({ isSelf }) => isSelf)?.token;
   const candidates: Candidate[] = [];
   const problems: string[] = [];
-  for (const { node, name, token } of members.filter(({ isSelf }) => !isSelf)) {
+  for (const { node, name, token } of members.filter((item) => !item.isSelf && !item.isBeingReplaced)) {
     if (!token) problems.push(`${name} has not published a token: run \`sealgate hsm setup\` there first`);
     else if (own && isSameToken(own, token)) continue;
     else if (token.lacks?.to === 'seal')
@@ -100,7 +100,9 @@ async function trustMembers(context: CommandContext): Promise<boolean> {
   const { settings, print } = context;
   getHsmSettings(settings);
   // A gateway that has just joined is about to publish its token.
-  const members = await awaitMemberTokens(context, (all) => all.every(({ token }) => token !== undefined));
+  const members = await awaitMemberTokens(context, (all) =>
+    all.every(({ token, isBeingReplaced }) => token !== undefined || isBeingReplaced),
+  );
   const { candidates, problems } = planTrust(members);
   const trusted = candidates.map((item) => ({
     gateway: item.name,

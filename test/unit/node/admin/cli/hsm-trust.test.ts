@@ -10,6 +10,7 @@ const member = (name: string, facts: Partial<GatewayToken> = {}): MemberToken =>
   node: name,
   name,
   isSelf: name === 'self',
+  isBeingReplaced: false,
   token: { node: name, token: `pkcs11:token=${name}`, wrappingKey: name as Base64Url, trusts: [], ...facts },
 });
 const ownKey = 'self' as Base64Url;
@@ -31,6 +32,9 @@ describe('hsm trust', () => {
       names: [],
       problems: [],
     }));
+
+  it('skips the token of a gateway that is being replaced, which may be stolen', () =>
+    assert.deepEqual(plan({ ...member('old'), isBeingReplaced: true }, member('new')).names, ['new']));
 
   it('never offers a token that would disclose the keys', () => {
     const { names, problems } = plan(member('leaky', { lacks: { to: 'seal', mechanism: 'CKA_SENSITIVE' } }));
