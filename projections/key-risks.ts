@@ -44,6 +44,11 @@ export class KeyRisksProjection extends StateProjection<KeyRisks> {
     return this.state.lastMovedAt;
   }
 
+  /** Whether an operator has accepted that the key is lost. */
+  isGivenUp(keyId: string): boolean {
+    return this.accepted.lostKeyIds.includes(keyId);
+  }
+
   findJoinTime(node: string): Instant | null {
     return this.state.joinedAt[node] ?? null;
   }

@@ -133,12 +133,12 @@ const toExpiryRow = ({ facts }: KnownCertificate, kind: ExpiryRow['what'], name:
   endsAtMs: facts.notAfter,
 });
 
-function* caExpiries({ cas, certificates }: ReadModels): Iterable<ExpiryRow> {
+function* caExpiries({ cas, certificates, keyRisks }: ReadModels): Iterable<ExpiryRow> {
   const ownFingerprints = new Set<string>();
   for (const { facts, crl } of cas.listActive()) {
     const { sha256, subject: name, notAfter } = facts;
     ownFingerprints.add(sha256);
-    if (certificates.get(sha256)?.status === 'revoked') continue;
+    if (certificates.get(sha256)?.status === 'revoked' || keyRisks.isGivenUp(facts.keyId)) continue;
     yield { what: 'own-authority', id: `smime/${sha256}`, name, endsAtMs: notAfter };
     if (crl) yield { what: 'own-list', id: null, name, endsAtMs: crl.nextUpdate };
   }

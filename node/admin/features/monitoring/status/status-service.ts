@@ -225,7 +225,7 @@ function countFiles(folder: string, suffix: string): number {
 
 /** Nothing can be done about the CRL of a CA whose key an operator has given up. */
 const listMaintainedCas = ({ cas, keyRisks }: ReadModels) =>
-  [...cas.listActive()].filter(({ facts }) => !keyRisks.accepted.lostKeyIds.includes(facts.keyId));
+  [...cas.listActive()].filter(({ facts }) => !keyRisks.isGivenUp(facts.keyId));
 
 /** Counts only requests whose action still requires approval. */
 const countPendingApprovals = (approvals: ReadModels['approvals']): number =>

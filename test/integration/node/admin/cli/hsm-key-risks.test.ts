@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
+import { listExpiries } from '#node/pki/ca/expiries.ts';
 import { type Cli, cli, expectSuccess } from '#test/support/node/admin/cli/cli-run.ts';
 import { fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
 import { addHsmKey, fakeKeyHolders } from '#test/support/node/admin/server/fake-cluster/fake-hsm-keys.ts';
@@ -99,13 +100,14 @@ it('does not say that a CA issues when no gateway has its key', async () => {
 it('stops warning about the CRL of a replaced CA once the loss of its key is accepted', async (t) => {
   await expectSuccess(run('ca', 'create', '--reason', 'its key is lost'));
   const { crl, facts } = [...web.deps.models.cas.listActive()].find((ca) => ca.facts.purpose === 'people')!;
-  const isWarned = async (): Promise<boolean> => {
+  const countWarnings = async (): Promise<number> => {
     const clock = t.mock.method(Date, 'now', () => crl!.nextUpdate);
     const { authorities } = await web.services.status.status().finally(() => clock.mock.restore());
-    return authorities.some(({ name }) => name === facts.subject);
+    const crls = listExpiries(web.deps, Date.now(), 0).filter(({ what }) => what === 'own-list');
+    return [...authorities, ...crls].filter(({ name }) => name === facts.subject).length;
   };
-  assert.equal(await isWarned(), true);
+  assert.equal(await countWarnings(), 2);
   await expectSuccess(run('hsm', 'accept', facts.authorityId, '--lost', '--reason', 'test'));
-  assert.equal(await isWarned(), false);
+  assert.equal(await countWarnings(), 0);
   assert.doesNotMatch((await run('status')).out, /not available on any gateway/);
 });
