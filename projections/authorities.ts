@@ -92,12 +92,18 @@ export interface CaWarning {
   readonly untilMs: number;
 }
 
-export function listCaWarnings(cas: Pick<CaProjection, 'listActive'>, nowMs: number): CaWarning[] {
+export function listCaWarnings(
+  cas: Pick<CaProjection, 'listActive' | 'issuing'>,
+  nowMs: number,
+): CaWarning[] {
   const unexpired = [...cas.listActive()].filter(({ facts }) => facts.notAfter > nowMs);
   const newestByPurpose = new Set(new Map(unexpired.map((ca) => [ca.facts.purpose, ca])).values());
   return unexpired.flatMap((ca) => [
     ...crlWarnings(ca, nowMs),
-    ...(newestByPurpose.has(ca) ? expiryWarnings(ca, nowMs) : []),
+    // The newest CA may only sign proofs, beside one that issues under an external root.
+    ...(newestByPurpose.has(ca) || ca.facts.authorityId === cas.issuing.people
+      ? expiryWarnings(ca, nowMs)
+      : []),
   ]);
 }
 

@@ -1,14 +1,17 @@
 /** Early warnings to operators about expiring CRLs and CAs. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { issuingDecider } from '#domain/pki/certificates/issuing.ts';
 import type { ActiveCa } from '#projections/authorities.ts';
 import { listCaWarnings } from '#projections/authorities.ts';
 
 const DAY = 86_400_000;
 const NOW = 1_000 * DAY;
 
-function codes(...all: (Partial<ActiveCa> & { ends?: number; list?: number; below?: true })[]): string[] {
-  const authorities = all.map(({ ends = 5000, list = 6, below, ...state }, index): ActiveCa => {
+function codes(
+  ...all: (Partial<ActiveCa> & { ends?: number; list?: number; below?: true; issues?: true })[]
+): string[] {
+  const authorities = all.map(({ ends = 5000, list = 6, below, issues: _, ...state }, index): ActiveCa => {
     const facts = {
       authorityId: `a${index}`,
       keyId: 'k',
@@ -22,7 +25,8 @@ function codes(...all: (Partial<ActiveCa> & { ends?: number; list?: number; belo
     const crl = { number: 1, thisUpdate: NOW, nextUpdate: NOW + list * DAY, der: '' };
     return { status: 'active', facts, revoked: null, crl, crlIsDue: false, ...state };
   });
-  return listCaWarnings({ listActive: () => authorities }, NOW).map((c) => `${c.name} ${c.code}`);
+  const issuing = { ...issuingDecider.initialState, people: `a${all.findIndex(({ issues }) => issues)}` };
+  return listCaWarnings({ listActive: () => authorities, issuing }, NOW).map((c) => `${c.name} ${c.code}`);
 }
 
 describe("warnings about the gateway's own CAs", () => {
@@ -42,5 +46,6 @@ describe("warnings about the gateway's own CAs", () => {
     const below = { below: true } as const;
     assert.deepEqual(codes({ ...below, ends: 300 }, below), []);
     assert.deepEqual(codes(below, { ...below, ends: 300 }), ['CN=1 authority-ending']);
+    assert.deepEqual(codes({ ...below, ends: 300, issues: true }, below), ['CN=0 authority-ending']);
   });
 });

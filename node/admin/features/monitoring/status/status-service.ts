@@ -127,7 +127,10 @@ export function statusService(
         approvalsWaiting: countPendingApprovals(deps.models.approvals),
         seats: deps.models.users.seats(),
         directories: findDirectoryProblems(deps.models.directories.all(), Date.now()),
-        authorities: listCaWarnings({ listActive: () => listMaintainedCas(deps.models) }, Date.now()),
+        authorities: listCaWarnings(
+          { listActive: () => listMaintainedCas(deps.models), issuing: deps.models.cas.issuing },
+          Date.now(),
+        ),
         copies: isProcessEnabled('peer', settings, layout) ? readCounts(layout.shadowCounts) : null,
         limits: buildLimitRows(deps.models.connectionPolicy.limits, settings).filter(
           ({ from }) => from === 'log',

@@ -12,6 +12,7 @@ import {
   EXTERNAL_ISSUERS_STREAM,
   externalIssuersDecider,
 } from '#domain/pki/certificates/external-issuers.ts';
+import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { est } from '#node/pki/ca/connectors/est.ts';
 import {
@@ -120,6 +121,14 @@ describe('a certificate from EST', () => {
     );
     const key = (request: Buffer) => server.run(['req', '-inform', 'DER', '-noout', '-pubkey'], request);
     assert.notDeepEqual(key(last().request), key(first!.request));
+  });
+
+  it('is requested like the first one if the old key was retired, because that may be lost', async () => {
+    await waitForModels();
+    const stream = keyStream(models.users.findEnrolled('alice@example.org')?.smime?.signature.keyId ?? '');
+    await execute(gateway.ports.ledger, keyRecordDecider, stream, { type: 'RetireKey', at: nowMs }, meta());
+    assert.equal((await ask('alice@example.org')).kind, 'issued');
+    assert.equal(last().operation, 'simpleenroll');
   });
 
   it('is requested like the first one if the server does not support renewal', async () => {
