@@ -121,6 +121,7 @@ async function makeMistakes({ text }: GuideCommand): Promise<undefined> {
     'Allow TCP port 8446 from gateway-1 to gateway-2.',
   ]);
   setFirewall('delete');
+  assert.match(await refused(second, `${text} --hostname ${first.hostname}`), /a DNS name of its own/);
 }
 
 describeInOwnNetwork('the guide to a highly available pair', import.meta.filename, HOSTS, () => {
@@ -143,6 +144,11 @@ describeInOwnNetwork('the guide to a highly available pair', import.meta.filenam
     assert.match(drill, /^gateway-2 +Webmail +192\.0\.2\.10:443 .* gateway-1$/m);
     assert.match(drill, /passed/);
     assert.equal((await fetch(`https://${SERVICE}:8080/healthz`)).status, 200);
+  });
+
+  it('leaves nothing for the setup to change', async () => {
+    const plan = JSON.parse(await pair.first.sealgate('setup', 'apply', '--dry-run', '--json'));
+    assert.deepEqual([plan.settings, plan.webmailUrl, plan.authority], [[], null, null]);
   });
 
   it('carries mail in both directions, and by webmail', async () => {

@@ -82,6 +82,8 @@ export type Candidate = z.infer<typeof candidateSchema>;
 const endpointSchema = z.object({ host: z.string().min(1).max(253), port: z.int().min(1).max(65_535) });
 
 export const checkRequestSchema = candidateSchema.extend({
+  /** A witness's token does not give access to the shared settings. */
+  witness: z.literal(false),
   /** The ID under which an interrupted join may have used the token. */
   node: joinRequestSchema.shape.node.nullable(),
   /** The member connects to these, and sends nothing. */

@@ -119,7 +119,7 @@ export async function planServiceAddress(
   const changes = [
     { path: ['hostname'], value: hostname },
     { path: ['service', 'name'], value: name },
-    { path: ['service', 'addresses'], value: [cidr] },
+    { path: ['service', 'addresses'], value: service.addresses.includes(cidr) ? service.addresses : [cidr] },
     ...publishAdminUi(settings, cidr),
     ...(hasClusterAddress(settings) ? [] : await deriveClusterAddresses(settings, hostname, ownAddress)),
   ];

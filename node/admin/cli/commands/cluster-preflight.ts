@@ -3,10 +3,13 @@ import { once } from 'node:events';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import { checkEtcdBinary } from '#node/cluster/membership/etcd/etcd-binary.ts';
 import { tryToListen } from '#node/cluster/membership/gateway-ports.ts';
-import { describeListenError, type PathFinding } from '#node/cluster/membership/join/check-path.ts';
+import type { PathFinding } from '#node/cluster/membership/join/check-path.ts';
 import { findKeepalived } from '#node/host/address/keepalived-process.ts';
+import { readPairingOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
+import { dataLayout } from '#node/platform/config/layout.ts';
 import {
   addressesOverlap,
+  type ListeningPort,
   listListeningPorts,
   listOpenPorts,
 } from '#node/platform/config/listening-ports.ts';
@@ -16,19 +19,30 @@ import { flatten, type Lines } from '../core/output.ts';
 
 export const blocking = (text: string): PathFinding => ({ isBlocking: true, text });
 
+function listOwnPorts(running: Settings): Pick<ListeningPort, 'address' | 'port'>[] {
+  const demoWebmail = running.hasDemoWebmail && readPairingOffer(dataLayout(running.data));
+  const demoPorts = demoWebmail ? [demoWebmail.port, demoWebmail.linkPort] : [];
+  return [...listOpenPorts(running), ...demoPorts.map((port) => ({ address: '127.0.0.1', port }))];
+}
+
 /** `running` are the settings of the gateway if it is running, whose own ports do not count as taken. */
 async function findTakenPorts(next: Settings, running: Settings | null): Promise<PathFinding[]> {
-  const ownPorts = running ? listOpenPorts(running) : [];
-  const findings: PathFinding[] = [];
+  const ownPorts = running ? listOwnPorts(running) : [];
+  const problems: string[] = [];
   for (const { path, address, port } of listListeningPorts(next)) {
     const isOwn = ownPorts.some((own) => own.port === port && addressesOverlap(own.address, address));
     if (isOwn || path[0] === 'mailboxPort') continue;
-    const server = await tryToListen(address, port);
-    if (typeof server === 'string')
-      findings.push(blocking(describeListenError(next.node, address, port, server)));
-    else await once(server.close(), 'close');
+    const result = await tryToListen(address, port);
+    if (typeof result !== 'string') await once(result.close(), 'close');
+    else if (result === 'EADDRINUSE')
+      problems.push(
+        `Another program on ${next.node} uses port ${port}. Stop it; to find it, run: ss -ltnp sport = :${port}`,
+      );
+    // The service may have a privilege that this command lacks.
+    else if (result !== 'EACCES')
+      problems.push(`${next.node} cannot listen on ${address}, port ${port}: ${result}.`);
   }
-  return findings;
+  return problems.map(blocking);
 }
 
 function checkServiceAddresses({ node, service }: Settings): PathFinding[] {

@@ -129,9 +129,13 @@ export async function checkAdmission(ports: AdmissionPorts, request: CheckReques
   try {
     const { tokenId: id, secret, node } = request;
     const found = await inspectToken(ports.quorum, { id, secret }, node, atMs);
-    return 'refusal' in found
-      ? refuse(found.refusal)
-      : await findRefusal(ports, request, found.token.role, atMs);
+    if ('refusal' in found) return refuse(found.refusal);
+    // A used token stays valid to resume a join. It must not let its holder probe ports for that long.
+    if (atMs > found.token.expiresAtMs) return refuse('expired-token');
+    const { cluster } = ports.gateways;
+    if (node !== null && cluster.status === 'formed' && cluster.removed.includes(node))
+      return refuse('removed-member');
+    return await findRefusal(ports, request, found.token.role, atMs);
   } catch (error) {
     return refuseWithoutQuorum(error);
   }

@@ -59,20 +59,14 @@ async function checkInbound(
   );
   return ports.flatMap((port, i): PathFinding[] => {
     const server = servers[i];
-    if (typeof server === 'string')
-      return [{ isBlocking: true, text: describeListenError(self, port.address, port.localPort, server) }];
+    // The caller checks whether the ports can be opened. One that is in use may be the running gateway's own.
+    if (typeof server === 'string' && server !== 'EADDRINUSE') return [];
     const error = errors[i];
     if (error) return [describeFailure(member, self, port, error)];
-    if (reached.has(i)) return [];
+    if (reached.has(i) || typeof server === 'string') return [];
     const text = `On ${member}, ${port.host} leads to another machine than ${self}. Correct DNS or /etc/hosts there.`;
     return [{ isBlocking: PURPOSES[port.purpose].isBlocking, text }];
   });
-}
-
-export function describeListenError(gateway: string, address: string, port: number, code: string): string {
-  return code === 'EADDRINUSE'
-    ? `Another program on ${gateway} uses port ${port}. Stop it; to find it, run: ss -ltnp sport = :${port}`
-    : `${gateway} cannot listen on ${address}, port ${port}: ${code}.`;
 }
 
 /** `settings` are those that the gateway will have as a member. */

@@ -54,7 +54,12 @@ export async function planJoin(
   const pending = readPendingJoin(layout);
   const node = pending?.tokenId === token.id ? pending.node : null;
   async function askMember(endpoints: CheckRequest['endpoints']): Promise<CheckResponse> {
-    const request = { ...describeCandidate(settings, token, nowMs()), node, endpoints };
+    const request = {
+      ...describeCandidate(settings, token, nowMs()),
+      witness: false,
+      node,
+      endpoints,
+    } as const;
     const response = await requestCheck(address, token, request, onWait);
     if (response) return response;
     throw new ClusterError('refused', `${address} runs an earlier release. Upgrade the cluster first.`);

@@ -132,7 +132,10 @@ interface SetupContext {
 export function settingsFromAnswers(answers: Answers, context: SetupContext): EntryChange[] {
   const { hostname, timeZone, authority } = answers;
   const lookupEntry = createValueLookup(context.text, context.shared);
-  const desired: Record<string, unknown> = { ...(hostname && { hostname }), ...(timeZone && { timeZone }) };
+  const desired: Record<string, unknown> = {};
+  // Once the answer has become the service name, each gateway has a host name of its own.
+  if (hostname && hostname.toLowerCase() !== lookupEntry('service.name').value) desired.hostname = hostname;
+  if (timeZone) desired.timeZone = timeZone;
   if (authority?.kind === 'own' && context.renamesCa) {
     desired['ca.commonName'] = formatCaName(authority.organization);
     for (const key of ['organization', 'country', 'crlUrl'] as const) desired[`ca.${key}`] = authority[key];
