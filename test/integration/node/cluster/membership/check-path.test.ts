@@ -12,13 +12,11 @@ const HOST = '127.0.0.1';
 const connectBack: ConnectBack = (endpoints) => Promise.all(endpoints.map(tryToConnect));
 
 async function twoGateways(t: TestContext) {
-  const [memberPort, port, clientPort, peerPort, linkPort] = [
-    await freePort(),
-    await freePort(),
-    await freePort(),
-    await freePort(),
-    await freePort(),
-  ];
+  const memberPort = await freePort();
+  const port = await freePort();
+  const clientPort = await freePort();
+  const peerPort = await freePort();
+  const linkPort = await freePort();
   const server = createServer((socket) => socket.destroy()).listen(memberPort, HOST);
   await once(server, 'listening');
   t.after(() => server.close());
