@@ -72,6 +72,7 @@ describeInOwnNetwork('detours from the guide to a pair', import.meta.filename, H
 
   it("shares webmail's own ACME certificate and its renewal when the command is repeated", async (t) => {
     const { first } = pair;
+    await first.sealgate('config', 'set', 'fetch.allowPrivate', `[${HOSTS['mail.example.com']}/32]`);
     const trust = startAcmeServer(first.folder);
     await until(() => pair.holders().length === 1, WITHIN_MS, pair.output);
     const terms = ['--directory', `https://${ACME_SERVER}/dir`, '--names', SERVICE, '--trust', trust];

@@ -101,8 +101,9 @@ export async function shareCertificate(
         ? `warning: browsers do not trust the built-in CA's certificate (${LABELS[server]})`
         : `warning: there is no certificate for ${name} (${LABELS[server]}), so recipients cannot connect`,
     ),
-    lacking.length > 0 &&
-      `to install one: sealgate system upload-certificate ${lacking.map(({ server }) => server).join('|')} FILE… --shared`,
+    lacking.map(
+      ({ server }) => `to install one: sealgate system upload-certificate ${server} FILE… --shared`,
+    ),
     withFiles.length > 0 &&
       `warning: each gateway needs its own copy of the certificate files (${listLabels(withFiles)})`,
   ];
