@@ -15,6 +15,9 @@ import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import { ClusterKeyPendingError } from './cluster-key.ts';
 import { runKeys } from './run-keys.ts';
 
+/** A new member gets the cluster key only once another token trusts its own. */
+const WAIT_WITH_HSM = 'the event log, or on a new member for `sealgate hsm trust`';
+
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const shutdown = new ShutdownStack();
   const ledger = shutdown.add(createLedgerClient(layout.ledgerSocket));
@@ -26,6 +29,6 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     runKeys(layout, offlineAwareLedger, log, settings.statusKeyFile, hsm, token);
   const isTransient = (error: unknown): boolean =>
     isLogUnavailable(error) || error instanceof ClusterKeyPendingError;
-  shutdown.add(await waitFor(log, 'the event log', run, isTransient));
+  shutdown.add(await waitFor(log, settings.hsm ? WAIT_WITH_HSM : 'the event log', run, isTransient));
   return shutdown;
 };
