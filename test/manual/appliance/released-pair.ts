@@ -3,84 +3,29 @@
  * Then one is lost. Needs etcd. SEALGATE_TEST_UPGRADE_FROM names the commit of another release, from 0.3.0 on.
  */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { SMTPServer } from 'smtp-server';
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
-import { startWatchdog, stopEtcdMembers } from '#test/support/cluster/process-watchdog.ts';
 import { addDomain, cli, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { findCopies, findOwners } from '#test/support/cluster/two-copies.ts';
 import { acceptMessage, quarantineByRule } from '#test/support/cluster/waiting-messages.ts';
 import { freePort } from '#test/support/free-port.ts';
-import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
-import { until } from '#test/support/gateway/until.ts';
-import { PROGRAM } from '#test/support/program.ts';
+import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { tlsServerFiles } from '#test/support/tls-server-files.ts';
-import { LAST_RELEASE, releasedProgram } from './releases.ts';
+import { releasedGateways } from './released-gateways.ts';
+import { LAST_RELEASE } from './releases.ts';
 
 const RELEASE = process.env.SEALGATE_TEST_UPGRADE_FROM ?? LAST_RELEASE;
-const WITHIN_MS = 300_000;
 const PASSWORD = 'entered on the last release';
 
-const folder = mkdtempSync(join(tmpdir(), 'sealgate-released-'));
-const unleash = startWatchdog(folder);
-const gateways: Gateway[] = [];
+const pair = releasedGateways(RELEASE);
+const { folder, gateways, eventually } = pair;
 /** The spool ids of the waiting messages. */
 const waiting: string[] = [];
-let released: { node: string; main: string };
 let laterPort: number;
-
-const programOf = (n: number): string => join(folder, `program-${n}.ts`);
-const nodeLink = (n: number): string => join(folder, `node-${n}`);
-const output = (): string => gateways.map((gateway) => gateway.output()).join('\n');
-const eventually = (holds: () => Promise<unknown>): Promise<void> =>
-  until(
-    () =>
-      holds().then(
-        (result) => result !== false,
-        () => false,
-      ),
-    WITHIN_MS,
-    output,
-  );
-const releasedCli = (file: string, ...words: string[]): string =>
-  execFileSync(released.node, [released.main, ...words, '--config', file], { encoding: 'utf8' });
-
-function install(n: number, node: string, main: string): void {
-  for (const link of [nodeLink(n), programOf(n)]) rmSync(link, { force: true });
-  symlinkSync(node, nodeLink(n));
-  symlinkSync(main, programOf(n));
-}
-
-async function startReleased(prepare?: (data: string, file: string) => void): Promise<Gateway> {
-  const n = gateways.length + 1;
-  const [port, clientPort, peerPort] = await Promise.all([freePort(), freePort(), freePort()]);
-  const settings = {
-    node: `gw-${n}`,
-    cluster: { peer: { port }, etcd: { advertiseHost: 'localhost', clientPort, peerPort } },
-    send: {
-      routes: [
-        { domain: 'later.example', host: '127.0.0.1', port: laterPort, tls: 'mandatory', user: 'relay' },
-      ],
-    },
-  };
-  install(n, released.node, released.main);
-  gateways.push(await runGateway(settings, folder, prepare, programOf(n), nodeLink(n)));
-  return gateways[n - 1]!;
-}
-
-async function allUp(): Promise<void> {
-  for (const gateway of gateways)
-    await eventually(async () => {
-      const { writable, members } = await gateway.admin.query<ClusterStatus>('cluster.status');
-      return writable && members.length === gateways.length && members.every(({ alive }) => alive);
-    });
-}
 
 async function leaveWaiting(label: string): Promise<void> {
   for (const [n, gateway] of gateways.entries())
@@ -106,38 +51,38 @@ async function upgrade(n: number): Promise<void> {
   await onTwoDisks();
   await gateway.stop();
   await acceptMessage(other, `during-${n}`, ['ann@example.org']);
-  install(n, process.execPath, PROGRAM);
-  await gateway.start();
-  await allUp();
+  await pair.startUpgraded(gateway);
   await other.arrival('ann@example.org', ({ text }) => text.includes(`Subject: during-${n}`));
   await onTwoDisks();
   for (const [i, on] of gateways.entries()) await addDomain(on, `after-${n}-on-${i}.example`);
 }
 
 before(async () => {
-  released = releasedProgram(RELEASE);
   laterPort = await freePort();
-  const voter = await startReleased();
+  const route = {
+    domain: 'later.example',
+    host: '127.0.0.1',
+    port: laterPort,
+    tls: 'mandatory',
+    user: 'relay',
+  };
+  const settings = { send: { routes: [route] } };
+  const voter = await pair.startVoter(settings);
   // Only the voter has it, because the standby joins later.
   const passwordFile = join(folder, 'password');
   writeFileSync(passwordFile, PASSWORD);
-  releasedCli(voter.settingsFile, 'routes', 'set-password', 'later.example', '--password-file', passwordFile);
+  pair.runReleased(voter.settingsFile, [
+    'routes',
+    'set-password',
+    'later.example',
+    '--password-file',
+    passwordFile,
+  ]);
   for (const domain of ['example.org', 'later.example']) await addDomain(voter, domain);
   await quarantineByRule({ appears: async () => {} } as never, [voter]);
-  releasedCli(voter.settingsFile, 'cluster', 'init', '--keep-settings', '--reason', 'test');
-  await eventually(async () => (await voter.admin.query<ClusterStatus>('cluster.status')).mode === 'voter');
-  await allUp();
-  const { address, token } = JSON.parse(releasedCli(voter.settingsFile, 'cluster', 'token', '--json'));
-  await startReleased((_, file) => void releasedCli(file, 'cluster', 'join', address, token));
-  await allUp();
+  await pair.addStandby(settings);
 });
-after(async () => {
-  for (const gateway of gateways) await gateway.stop();
-  for (const { layout } of gateways) await stopEtcdMembers(layout);
-  for (const gateway of gateways) await gateway.remove();
-  unleash();
-  rmSync(folder, { recursive: true, force: true });
-});
+after(() => pair.remove());
 
 describe(`a pair that runs ${RELEASE}`, () => {
   it('keeps its waiting mail, accepts mail and makes changes while each gateway is upgraded', async () => {

@@ -4,7 +4,9 @@ import type { CertificateRow } from '#node/admin/features/pki/certificates/certi
 import type { Page } from '#node/admin/server/api/admin-request.ts';
 import type { Gateway } from './run-gateway.ts';
 
-export async function exportOwnCas({ admin }: Gateway): Promise<{ root: Buffer; below: Buffer }> {
+export async function exportOwnCas({
+  admin,
+}: Pick<Gateway, 'admin'>): Promise<{ root: Buffer; below: Buffer }> {
   const { rows } = await admin.query<Page<CertificateRow>>('certificates.list', { kind: 'authority' });
   const exported = async (isRoot: boolean): Promise<Buffer> => {
     const selected = rows.filter(({ name, issuer }) => (name === issuer) === isRoot);
