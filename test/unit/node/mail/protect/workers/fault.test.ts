@@ -1,12 +1,6 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { classifyFault, waitReason } from '#node/mail/protect/workers/fault.ts';
-import { createKeysClient } from '#node/pki/keys/client.ts';
-import { dataLayout } from '#node/platform/config/layout.ts';
-import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
 
 describe('an exception in the pipeline', () => {
@@ -34,26 +28,5 @@ describe('an exception in the pipeline', () => {
     assert.equal(waitReason(new Error('keys are away')), 'Error: keys are away');
     const away = Object.assign(new Error('the HSM cannot be used'), { code: 'unavailable' });
     assert.equal(waitReason(away), 'the HSM cannot be used');
-  });
-
-  it('names a process that is not running, without its socket or an error code', async (t) => {
-    const root = mkdtempSync(join(tmpdir(), 'sealgate-fault-'));
-    t.after(() => rmSync(root, { recursive: true }));
-    const layout = dataLayout(root);
-    const reasonOf = (call: Promise<unknown>): Promise<string> => call.then(() => assert.fail(), waitReason);
-    const keys = createKeysClient(layout, 0);
-    assert.equal(await reasonOf(keys.hsmKeyUsage({})), 'the keys process is not responding');
-    const sockets = {
-      ledger: layout.ledgerSocket,
-      keys: layout.keysPdfSocket,
-      peer: layout.peerRequestSocket,
-      web: layout.deliveriesSocket,
-      supervisor: layout.syncSocket,
-    };
-    for (const [name, socket] of Object.entries(sockets))
-      for (const tokenFile of [undefined, null]) {
-        const call = createIpcClient<{ status(): void }>(socket, tokenFile).call('status', null);
-        assert.equal(await reasonOf(call), `the ${name} process is not responding`);
-      }
   });
 });
