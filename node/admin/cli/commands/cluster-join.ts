@@ -4,7 +4,6 @@ import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import type { PathFinding } from '#node/cluster/membership/join/check-path.ts';
 import type { JoinOptions, JoinResult } from '#node/cluster/membership/join/join-cluster.ts';
 import type { JoinPlan } from '#node/cluster/membership/join/plan-join.ts';
-import { runsAsService, startService, stopService } from '#node/host/systemd/gateway-service.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
 import { restorePreviousSettings, writeSettings } from '#node/platform/config/edit-settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
@@ -19,8 +18,9 @@ import { awaitReadiness } from './cluster-readiness.ts';
 import { chooseCutOffAfterJoin, whenCutOffOption } from './cluster-sites.ts';
 import { showWait } from './cluster-wait.ts';
 
-// These load etcd's client and the certificate code, which the other cluster commands do not need.
+// These load etcd's client, the certificate code and SQLite, which the other cluster commands do not need.
 const loadPlanner = () => import('#node/cluster/membership/join/plan-join.ts');
+const loadService = () => import('#node/host/systemd/gateway-service.ts');
 const loadPreflight = () => import('./cluster-preflight.ts');
 
 const EXPECTED_ERRORS = [ClusterError, SettingsError];
@@ -46,7 +46,7 @@ export const joinCommand = command({
     const isRunning = await isListening({ path: layout.ledgerSocket });
     const check = () => failOn(EXPECTED_ERRORS, () => checkJoin(options, { ...input, isNew, isRunning }));
     if (input.dryRun) return showPlan(context, await check());
-    if (isRunning && !(isNew && (await runsAsService(layout))))
+    if (isRunning && !(isNew && (await (await loadService()).runsAsService(layout))))
       throw new CommandFailed(
         'The gateway in this data directory is running. Stop it, join, then start it again.',
       );
@@ -56,7 +56,7 @@ export const joinCommand = command({
     const result = await failOn(EXPECTED_ERRORS, () =>
       plan ? joinNewInstallation(options, plan, isRunning) : join(options),
     );
-    if (isRunning) await runService(startService);
+    if (isRunning) await runService('startService');
     const { whenCutOff, hasFailed, lines } = await chooseCutOffAfterJoin(result, input.whenCutOff);
     const start = isRunning && plan ? await followStart(context, plan) : null;
     const { node, role, clusterId, members, movedTo, messages } = result;
@@ -130,8 +130,9 @@ async function warnOfFindings(check: () => Promise<JoinPlan>): Promise<void> {
     console.error(render(`warning: ${text}`));
 }
 
-async function runService(action: () => Promise<unknown>): Promise<void> {
-  await action().catch((error: Error) => {
+async function runService(action: 'startService' | 'stopService'): Promise<void> {
+  const service = await loadService();
+  await service[action]().catch((error: Error) => {
     throw new CommandFailed(error.message.trim());
   });
 }
@@ -144,7 +145,7 @@ async function joinNewInstallation(
 ): Promise<JoinResult> {
   const { node, hostname } = draft.settings;
   console.error(`joining as ${node} (${hostname})`);
-  if (isRunning) await runService(stopService);
+  if (isRunning) await runService('stopService');
   let isWritten = false;
   try {
     writeSettings(draft);
@@ -154,7 +155,7 @@ async function joinNewInstallation(
     // These are thrown before the gateway's data is touched.
     if (!EXPECTED_ERRORS.some((type) => error instanceof type)) throw error;
     if (isWritten) restorePreviousSettings(draft.settings);
-    if (isRunning) await runService(startService);
+    if (isRunning) await runService('startService');
     throw error;
   }
 }
