@@ -11,6 +11,7 @@ import {
 import { observable } from '@trpc/server/observable';
 import { loadErrorTexts } from '#ui/locale/languages.ts';
 import type { AdminRouter } from '../../../node/admin/server/admin-router.ts';
+import { browserKeyHeader } from './browser-key.ts';
 import { VIEWED_AT } from './past.ts';
 
 const IDLE_AFTER_MS = 60_000; // After this long without input, background refreshes no longer keep the session alive.
@@ -108,6 +109,7 @@ const batchLink = (): TRPCLink<AdminRouter> =>
     fetch: (url, options) => fetch(url, options as RequestInit).then(reportUnconfirmed),
     headers: ({ opList }) => ({
       'x-sealgate-request': 'page',
+      ...browserKeyHeader(),
       // Session calls always apply to the present, whichever moment is being viewed.
       ...(VIEWED_AT === null || opList.every(({ path }) => path.startsWith('session.'))
         ? {}

@@ -53,6 +53,7 @@ import { requireProxyProtocol } from '#node/platform/proxy-protocol/listener.ts'
 import type { ProcessContext, RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { ACCESS_RULES, adminRouter } from './admin-router.ts';
 import { serveAdminUi } from './admin-ui.ts';
+import { createSessionCookie, type SessionCookie } from './api/session-cookie.ts';
 import { serveHealth } from './health.ts';
 
 const REQUEST_TIMEOUT_MS = 30_000; // Allows a 10 MB import over a slow link.
@@ -107,11 +108,9 @@ const canReadMailbox = (caller: Caller | null): boolean =>
   hasGatewayWideAccess(caller) && caller?.procedures.has('mailbox.get') === true;
 
 /** How a request is authenticated: by session cookie, or by arriving over the socket. */
-interface RequestAuth {
+interface RequestAuth extends SessionCookie {
   isTls(): boolean;
-  readToken(request: FastifyRequest): string | null;
   resolveCaller(request: FastifyRequest): Promise<Caller | null>;
-  setToken(reply: FastifyReply, token: string | null): void;
 }
 
 export async function startWebServer(context: ProcessContext, deps: WebDeps): Promise<WebServer> {
@@ -122,7 +121,7 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   const tlsOptions = { ...STRICT_TLS, SNICallback: certificate.SNICallback };
   const browserApp = createSwitchableApp(buildAppOptions(trustedProxies), tlsOptions, certificate.initial);
   const isTls = (): boolean => browserApp.server.isTls;
-  const cookies = createCookieAuth(signIn, isTls);
+  const cookies = createCookieAuth(signIn, isTls, deps.services.mailbox !== null);
   const warn = createSecurityLog(log, deps.signIn.nowMs);
   const rateLimiter = createCallLimits(
     () => getSignInPolicy(deps.signIn).callsPerMinute,
@@ -322,33 +321,14 @@ function createChangeConfirmer(
   };
 }
 
-function createCookieAuth(signIn: SignIn, isTls: () => boolean): RequestAuth {
-  // The prefix makes browsers accept the cookie only from this host over TLS (RFC 6265bis §4.1.3.2). A trusted proxy
-  // that terminates TLS says so in X-Forwarded-Proto.
-  const cookieOptions = ({ protocol }: FastifyRequest) =>
-    isTls() || protocol === 'https'
-      ? { name: '__Host-sealgate', attributes: '; Secure' }
-      : { name: 'sealgate', attributes: '' };
-  const readToken = (request: FastifyRequest): string | null => {
-    for (const pair of (request.headers.cookie ?? '').split(';')) {
-      const [key, value] = pair.trim().split('=');
-      if (key === cookieOptions(request).name && value) return value;
-    }
-    return null;
-  };
+function createCookieAuth(signIn: SignIn, isTls: () => boolean, isDemo: boolean): RequestAuth {
+  const cookie = createSessionCookie(isTls, isDemo);
   return {
+    ...cookie,
     isTls,
-    readToken,
     async resolveCaller(request) {
-      const token = readToken(request);
+      const token = cookie.readToken(request);
       return token === null ? null : signIn.resolveSession(token, request.headers[IDLE_HEADER] === undefined);
-    },
-    setToken(reply, token) {
-      const { name, attributes } = cookieOptions(reply.request);
-      reply.header(
-        'set-cookie',
-        `${name}=${token ?? ''}; Path=/; HttpOnly; SameSite=Strict${attributes}${token === null ? '; Max-Age=0' : ''}`,
-      );
     },
   };
 }

@@ -1,5 +1,6 @@
 /** API tokens in a real browser: created, shown once and revoked. */
 import assert from 'node:assert/strict';
+import { text } from 'node:stream/consumers';
 import { after, before, it } from 'node:test';
 import { type PageStage, pageStage } from './page-stage.ts';
 
@@ -36,8 +37,10 @@ it('creates a token with a chosen scope, shows it once, and revokes it', async (
   await page.getByLabel('Reason').fill('not needed');
   await dialog.getByRole('button', { name: 'Revoke' }).click();
   await page.getByText('revoked', { exact: true }).waitFor();
-  const address = await page.getByRole('link', { name: 'Download OpenAPI spec' }).getAttribute('href');
-  const described = await page.evaluate(async (url) => (await fetch(url)).text(), address ?? '');
-  assert.equal(JSON.parse(described).openapi, '3.1.0');
+  const download = page.waitForEvent('download');
+  await page.getByRole('button', { name: 'Download OpenAPI spec' }).click();
+  assert.equal(JSON.parse(await text(await (await download).createReadStream())).openapi, '3.1.0');
+  // Another server on this host name, such as webmail, gets the cookie but not the page's key.
+  assert.equal(await page.evaluate(async () => (await fetch('/api/v1/openapi.json')).status), 401);
   assert.deepEqual(stage.complaints, []);
 });

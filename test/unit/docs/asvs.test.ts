@@ -76,6 +76,7 @@ describe('the sources', () => {
       'sign-in-page.tsx',
     ]);
     assert.deepEqual(namesOf(/localStorage|sessionStorage|indexedDB|document\.cookie/), [
+      'browser-key.ts',
       'languages.ts',
       'missing-file.ts',
       'provider-redirect.ts',

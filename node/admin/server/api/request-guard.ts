@@ -9,6 +9,8 @@ import type { FastifyRequest } from 'fastify';
 
 /** Sent with every call from the admin UI and the command line. */
 export const REQUEST_HEADER = 'x-sealgate-request';
+/** Sent with every call from the admin UI: the key that decrypts its session cookie (session-cookie.ts). */
+export const BROWSER_KEY_HEADER = 'x-sealgate-browser-key';
 /** Sent by the UI when the user has been inactive. Such a call does not keep the session alive. */
 export const IDLE_HEADER = 'x-sealgate-idle';
 /** Sent by the command line for an operator with 2FA: a random ID for this run, a space and the code. */

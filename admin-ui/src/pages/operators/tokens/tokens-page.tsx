@@ -5,6 +5,7 @@ import { IconApi } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { browserKeyHeader } from '#ui/api/browser-key.ts';
 import { api } from '#ui/api/client.ts';
 import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
@@ -14,6 +15,7 @@ import { runForEach } from '#ui/components/bulk-action.ts';
 import { DangerButton } from '#ui/components/buttons.tsx';
 import { dateColumn, ExpiryBadge, expiresSoon } from '#ui/components/columns.tsx';
 import { NumberField, RadioGroupField } from '#ui/components/fields.tsx';
+import { saveBlob } from '#ui/components/files.ts';
 import { FormDialog, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { EmptyState, PageHeader } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
@@ -23,6 +25,7 @@ import { OrganisationSelect } from '#ui/components/organisation-select.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { StatusBadge } from '#ui/components/text.tsx';
+import { toastError } from '#ui/components/toast.tsx';
 import { type Form, useForm } from '#ui/components/use-form.ts';
 
 const creatorName = ({ maker: creator }: TokenRow): string => creator.replace('operator/', '');
@@ -54,7 +57,7 @@ export function TokensPage() {
   ];
   const actions = (
     <Group>
-      <Anchor size="sm" href="/api/v1/openapi.json" download="sealgate-openapi.json">
+      <Anchor component="button" size="sm" onClick={() => downloadOpenApi().catch(toastError)}>
         {t('tokens.describe')}
       </Anchor>
       {can('tokens.make') && <Button onClick={() => setCreating(true)}>{t('tokens.make')}</Button>}
@@ -214,4 +217,11 @@ function TokenFields({ form }: { form: Form<TokenOptions> }) {
       />
     </>
   );
+}
+
+/** A plain link would send the session cookie without its key. */
+async function downloadOpenApi(): Promise<void> {
+  const response = await fetch('/api/v1/openapi.json', { headers: browserKeyHeader() });
+  if (!response.ok) throw new Error(`${response.status} ${response.statusText}`);
+  saveBlob('sealgate-openapi.json', await response.blob());
 }

@@ -128,6 +128,24 @@ describe('a request', () => {
   });
 });
 
+describe("a browser's session cookie", () => {
+  it('is useless to another server on the same host, which never sees its key', async () => {
+    const page = { 'x-sealgate-request': 'page', 'x-sealgate-browser-key': 'kept in local storage' };
+    const signedIn = await webClient(web.url).mutate(
+      'session.signIn',
+      { name: 'anna', password: PASSWORD },
+      page,
+    );
+    const [cookie] = signedIn.headers.get('set-cookie').split(';');
+    const status = async (headers) => (await fetch(`${web.url}/trpc/people.domains`, { headers })).status;
+    assert.equal(await status({ ...page, cookie }), 200);
+    assert.equal(await status({ cookie }), 401);
+    assert.equal(await status({ cookie, 'x-sealgate-browser-key': 'a guess' }), 401);
+    assert.equal(await status({ cookie: cookie.replace('encrypted.', '') }), 401);
+    assert.equal(await status({ ...page, cookie: 'sealgate=encrypted.AA' }), 401);
+  });
+});
+
 describe('a proxy', () => {
   const signIn = async (at: RunningWeb) => {
     const input = { name: 'anna', password: PASSWORD };
