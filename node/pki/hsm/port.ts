@@ -154,6 +154,8 @@ export interface HsmPort {
   importKey(request: { id: string; pkcs8: Uint8Array } & KeyOptions): Promise<string>;
   /** Why keys of this type cannot be wrapped for trusted tokens and for those only, or null. Tested with temporary keys. */
   findWrappingLimit(request: { type: HsmKeyType }): Promise<string | null>;
+  /** Whether the key is trusted for sealing keys only: by release 1.0.0, or on a token that rejected its transport key. */
+  lacksTransportKey(request: { recipientKey: Uint8Array }): Promise<boolean>;
   /** Like `wrapSealingKey`. Rejects with `wrong-key-type` if the key is not wrappable. */
   wrapKey(request: { uri: string; type: HsmKeyType; recipientKey: Uint8Array }): Promise<WrappedKey>;
   /** Like `importSealingKey`. The key is wrappable in turn. Returns its URI; the caller verifies that it works. */
@@ -191,7 +193,6 @@ export interface HsmConsolePort {
   wrappingKey(request: Record<never, never>): Promise<Uint8Array>;
   /** SubjectPublicKeyInfo of each RSA key that the security officer has marked as trusted. */
   trustedKeys(request: Record<never, never>): Promise<Uint8Array[]>;
-  findWrappingLimit: HsmPort['findWrappingLimit'];
   /** Tests every use with temporary keys. */
   check(request: Record<never, never>): Promise<HsmCheck[]>;
 }

@@ -32,6 +32,7 @@ export const REQUESTS: RequestSchemas<HsmPort> = {
   generate: z.strictObject({ id, algorithm, wrappable }),
   importKey: z.strictObject({ id, pkcs8: octets, wrappable }),
   findWrappingLimit: z.strictObject({ type }),
+  lacksTransportKey: z.strictObject({ recipientKey: octets }),
   wrapKey: z.strictObject({ uri, type, recipientKey: octets }),
   importWrappedKey: z.strictObject({ id, type, wrapped: wrappedKey }),
   findKey: z.strictObject({ id }),
@@ -52,6 +53,5 @@ export const CONSOLE_REQUESTS: RequestSchemas<HsmConsolePort> = {
   unlock: z.strictObject({ pin: z.string().min(1).max(PIN_CHARS_MAX) }),
   wrappingKey: empty,
   trustedKeys: empty,
-  findWrappingLimit: REQUESTS.findWrappingLimit,
   check: empty,
 };

@@ -62,6 +62,13 @@ export interface WrappedKey {
   readonly privateKey: Uint8Array;
 }
 
+/** Why keys cannot travel between two tokens. */
+export interface ReplicationLimit {
+  /** The gateway whose token is the cause. */
+  readonly node: string;
+  readonly problem: string;
+}
+
 /** Where the parts of an OpenPGP key are. */
 export interface OpenPgpInHsm {
   readonly resident: HsmKeyUris;
@@ -146,6 +153,11 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
    * `unavailable` if that token is not trusted, or either is unreachable.
    */
   replicateHsmKey(request: { keyId: string; gateway: string }): Promise<string>;
+  /**
+   * Tests whether this gateway's token can send such keys, and whether the other members' tokens can take them. A gateway
+   * that does not respond is left out. Rejects with `unavailable` while the local token is unreachable.
+   */
+  findReplicationLimit(request: { algorithm: KeyAlgorithm }): Promise<ReplicationLimit | null>;
   /** Like `generateOpenPgp`, in an HSM. */
   generateOpenPgpInHsm(request: {
     userId: { name: string; address?: string };
@@ -407,6 +419,7 @@ export const KEYS_METHODS: Methods<KeysPort> = {
   testHsmKey: true,
   copyToHsm: true,
   replicateHsmKey: true,
+  findReplicationLimit: true,
   generateOpenPgpInHsm: true,
   extendOpenPgpInHsm: true,
   hsmKeyUsage: true,

@@ -25,7 +25,13 @@ const LOGIN_MS_MAX = 300_000;
 const RESPONSE_STEP_MS = 50;
 
 /** These read public objects, so their success does not imply a login. */
-const PUBLIC_OPERATIONS: readonly OperationName[] = ['tokenInfo', 'wrappingKey', 'isTrusted', 'trustedKeys'];
+const PUBLIC_OPERATIONS: readonly OperationName[] = [
+  'tokenInfo',
+  'wrappingKey',
+  'isTrusted',
+  'lacksTransportKey',
+  'trustedKeys',
+];
 
 /** States that need a reason to be actionable. */
 const AMBIGUOUS_STATES: readonly HsmState[] = ['absent', 'no-pin', 'failing'];
@@ -244,6 +250,7 @@ export function createHsmToken(pool: SessionPool, options: TokenOptions): Token 
       if (limit === null) wrappableTypes.add(type);
       return limit;
     },
+    lacksTransportKey: forward('lacksTransportKey'),
     wrapKey: forward('wrapKey'),
     importWrappedKey: (request) => createOnce('importWrappedKey', request),
     findKey: forward('findKey'),

@@ -21,7 +21,7 @@ import {
 } from './sealing-keys.ts';
 import { sign } from './sign.ts';
 import { isLoggedIn, pkcs11ErrorCode, type TokenSession } from './token-session.ts';
-import { importWrappedKey, wrapKey } from './wrap-key.ts';
+import { importWrappedKey, lacksTransportKey, wrapKey } from './wrap-key.ts';
 import { findWrappingLimit } from './wrapping-limit.ts';
 
 export type TokenInfo = Pick<HsmStatus, 'token' | 'lacks'>;
@@ -50,6 +50,7 @@ export const OPERATIONS = {
   generate,
   importKey,
   findWrappingLimit,
+  lacksTransportKey,
   wrapKey,
   importWrappedKey,
   findKey,

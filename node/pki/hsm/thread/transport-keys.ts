@@ -10,9 +10,17 @@ import { HsmError } from '#node/pki/hsm/port.ts';
 import { CKM_AES_KEY_WRAP_KWP, CKM_AES_KEY_WRAP_PAD } from './constants.ts';
 import { supportsMechanism } from './mechanisms.ts';
 import { thumbprint } from './public-key.ts';
-import { findObjects, isRejected, readAttributes, type TokenSession } from './token-session.ts';
+import {
+  findObjects,
+  isRefusal,
+  isRejected,
+  readAttributes,
+  type TokenSession,
+  tryVariants,
+} from './token-session.ts';
 
 const KEY_BYTES = 32;
+const AES_BLOCK_BYTES = 16;
 const CK_ULONG_BYTES = 8;
 
 const identity = (recipientKey: Uint8Array): Template => [
@@ -88,7 +96,32 @@ function assertRestricted(session: TokenSession, key: Handle): void {
     CKA_SENSITIVE: () => readAttributes(session, key, [pkcs11.CKA_VALUE]),
     CKA_MODIFIABLE: () => p11.C_SetAttributeValue(handle, key, [unwraps]),
     CKA_COPYABLE: () => p11.C_DestroyObject(handle, p11.C_CopyObject(handle, key, [])),
+    CKA_ALLOWED_MECHANISMS: () => wrapWithOtherMechanism(session, key),
   };
   for (const [attribute, attempt] of Object.entries(attempts))
     if (!isRejected(attempt)) throw new HsmError('not-supported', `the token ignores ${attribute}`);
+}
+
+/** Throws unless one of the common mechanisms works. */
+function wrapWithOtherMechanism({ p11, handle }: TokenSession, key: Handle): void {
+  const known = p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [
+    { type: pkcs11.CKA_TOKEN, value: false },
+    { type: pkcs11.CKA_PRIVATE, value: false },
+    { type: pkcs11.CKA_VALUE_LEN, value: KEY_BYTES },
+    { type: pkcs11.CKA_EXTRACTABLE, value: true },
+  ]);
+  const iv = Buffer.alloc(AES_BLOCK_BYTES);
+  const mechanisms = [
+    { mechanism: pkcs11.CKM_AES_KEY_WRAP },
+    { mechanism: pkcs11.CKM_AES_ECB },
+    { mechanism: pkcs11.CKM_AES_CBC_PAD, parameter: iv },
+    { mechanism: pkcs11.CKM_AES_OFB, parameter: iv },
+  ];
+  try {
+    tryVariants(mechanisms, isRefusal, (mechanism) =>
+      p11.C_WrapKey(handle, mechanism, key, known, Buffer.alloc(1024)),
+    );
+  } finally {
+    p11.C_DestroyObject(handle, known);
+  }
 }

@@ -4,7 +4,7 @@ import { HsmError, type HsmKeyType } from '#node/pki/hsm/port.ts';
 import type { WrappedKey } from '#node/pki/keys/port.ts';
 import { CKK_EC_EDWARDS, CKK_EC_MONTGOMERY } from './constants.ts';
 import { findKey, getPrivateKey, isCurveError, KEY_USES, privateKeyAttributes } from './key-pairs.ts';
-import { withUnwrappingKey, wrapForTrustedToken } from './sealing-keys.ts';
+import { isTrusted, withUnwrappingKey, wrapForTrustedToken } from './sealing-keys.ts';
 import { pkcs11ErrorCode, type TokenSession, tryVariants } from './token-session.ts';
 import { findTransportKeys, getKeyWrapMechanism } from './transport-keys.ts';
 
@@ -20,6 +20,12 @@ const KEY_TYPES: Readonly<Record<HsmKeyType, readonly number[]>> = {
 };
 
 const NOT_WRAPPABLE: readonly number[] = [pkcs11.CKR_KEY_UNEXTRACTABLE, pkcs11.CKR_KEY_NOT_WRAPPABLE];
+
+export const lacksTransportKey = (
+  session: TokenSession,
+  { recipientKey }: { recipientKey: Uint8Array },
+): boolean =>
+  isTrusted(session, { publicKey: recipientKey }) && findTransportKeys(session, recipientKey).length === 0;
 
 export function wrapKey(
   session: TokenSession,

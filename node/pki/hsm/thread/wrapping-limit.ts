@@ -63,29 +63,40 @@ function testPrivateKeys(session: TokenSession, type: HsmKeyType, created: Handl
     attribute.type === pkcs11.CKA_TOKEN ? inSession : attribute,
   );
   const unrestricted = restricted.filter((attribute) => attribute.type !== pkcs11.CKA_WRAP_WITH_TRUSTED);
-  const untrustedKey = p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [
-    inSession,
-    { type: pkcs11.CKA_VALUE_LEN, value: 32 },
-    { type: pkcs11.CKA_WRAP, value: true },
-    { type: pkcs11.CKA_UNWRAP, value: true },
-  ]);
-  created.push(untrustedKey);
-  const wrap = (key: Handle): Buffer =>
-    p11.C_WrapKey(handle, getKeyWrapMechanism(session), untrustedKey, key, Buffer.alloc(WRAPPED_BYTES_MAX));
+  const keep = (object: Handle): Handle => {
+    created.push(object);
+    return object;
+  };
+  const generateAesKey = (...attributes: Template): Handle =>
+    keep(
+      p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [
+        inSession,
+        { type: pkcs11.CKA_VALUE_LEN, value: 32 },
+        { type: pkcs11.CKA_WRAP, value: true },
+        { type: pkcs11.CKA_UNWRAP, value: true },
+        ...attributes,
+      ]),
+    );
+  const untrustedKey = generateAesKey();
+  const wrap = (key: Handle, wrappingKey = untrustedKey): Buffer =>
+    p11.C_WrapKey(handle, getKeyWrapMechanism(session), wrappingKey, key, Buffer.alloc(WRAPPED_BYTES_MAX));
 
   // Only the security officer can create a trusted key, so the transfer is tested with a key that needs none.
   const wrapped = wrap(generate(unrestricted));
-  const imported = unwrapPrivateKey(session, {
-    type,
-    transportKey: untrustedKey,
-    wrapped,
-    attributes: restricted,
-  });
-  created.push(imported);
+  const imported = keep(
+    unwrapPrivateKey(session, { type, transportKey: untrustedKey, wrapped, attributes: restricted }),
+  );
   const secret = type === 'rsa' ? pkcs11.CKA_PRIVATE_EXPONENT : pkcs11.CKA_VALUE;
+  const trusted = { type: pkcs11.CKA_TRUSTED, value: true };
+  const lifted = { type: pkcs11.CKA_WRAP_WITH_TRUSTED, value: false };
   for (const key of [imported, generate(restricted)]) {
     if (!isRejected(() => readAttributes(session, key, [secret]))) return 'the token ignores CKA_SENSITIVE';
-    if (!isRejected(() => wrap(key))) return 'the token ignores CKA_WRAP_WITH_TRUSTED';
+    if (!isRejected(() => wrap(key, generateAesKey(trusted))))
+      return 'the token lets its user create trusted keys';
+    // A token may accept these changes and ignore them, so only the wrapping counts.
+    isRejected(() => p11.C_SetAttributeValue(handle, key, [lifted]));
+    const attempts = [() => wrap(key), () => wrap(keep(p11.C_CopyObject(handle, key, [lifted])))];
+    if (!attempts.every(isRejected)) return 'the token ignores CKA_WRAP_WITH_TRUSTED';
   }
   return null;
 }

@@ -15,7 +15,13 @@ import type { HsmKeyType, HsmPort } from '#node/pki/hsm/port.ts';
 import type { ForwardedOperationsPort, HsmOperation, HsmResult } from '#node/pki/keys/forwarding-port.ts';
 import { type ForwardingPort, operationTimeoutMs } from '#node/pki/keys/forwarding-port.ts';
 import { KEY_NOT_IN_HSM_MESSAGE, KeysError } from '#node/pki/keys/keys-error.ts';
-import type { GeneratedHsmKey, HsmKeyTestResult, HsmKeyUsage, KeyAlgorithm } from '#node/pki/keys/port.ts';
+import type {
+  GeneratedHsmKey,
+  HsmKeyTestResult,
+  HsmKeyUsage,
+  KeyAlgorithm,
+  ReplicationLimit,
+} from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
@@ -114,7 +120,8 @@ export class HsmKeys {
     gateways: readonly string[] | null = null,
   ): Promise<GeneratedHsmKey> {
     const { node, hsm } = this.#deps;
-    if (hsm && (gateways?.includes(node) ?? true)) return this.#generateLocally(hsm, keyId, algorithm);
+    if (hsm && (gateways?.includes(node) ?? true))
+      return this.#generateLocally(hsm, keyId, algorithm, { isNew: true });
     return (await this.#forward(gateways, { do: 'generate', keyId, algorithm })) as GeneratedHsmKey;
   }
 
@@ -182,6 +189,12 @@ export class HsmKeys {
     return (await this.#shouldBeWrappable('rsa')) && !(await this.#shouldBeWrappable(type));
   }
 
+  /** See `KeysPort.findReplicationLimit`. */
+  async findReplicationLimit(algorithm: KeyAlgorithm): Promise<ReplicationLimit | null> {
+    if (!this.#replication) throw new KeysError('unavailable', 'no HSM is set up on this gateway');
+    return this.#replication.findLimit(algorithm);
+  }
+
   /** See `KeysPort.replicateHsmKey`. `keys` are the key itself, or the parts of an OpenPGP key. */
   async replicate(gateway: string, keys: readonly HsmKeyRef[]): Promise<string> {
     if (!this.#replication) throw new KeysError('unavailable', 'no HSM is set up on this gateway');
@@ -232,7 +245,7 @@ export class HsmKeys {
     const { keyId } = operation;
     if (operation.do === 'generate') {
       const isNew = (await hsm.findKey({ id: keyId }).catch(rethrowAsKeysError)) === null;
-      const created = await this.#generateLocally(hsm, keyId, operation.algorithm);
+      const created = await this.#generateLocally(hsm, keyId, operation.algorithm, { isNew });
       if (isNew) this.#unrecorded.add(keyId);
       setTimeout(() => this.#unrecorded.delete(keyId), UNRECORDED_MS).unref();
       return created;
@@ -247,13 +260,20 @@ export class HsmKeys {
     return performLocally(hsm, part ? uriById(part) : uri, operation);
   }
 
-  async #generateLocally(hsm: Hsm, keyId: string, algorithm: KeyAlgorithm): Promise<GeneratedHsmKey> {
+  /** An existing key is not sent, or another gateway could obtain it, unrecorded, by asking for it to be generated. */
+  async #generateLocally(
+    hsm: Hsm,
+    keyId: string,
+    algorithm: KeyAlgorithm,
+    { isNew }: { isNew: boolean },
+  ): Promise<GeneratedHsmKey> {
     const wrappable = await this.#shouldBeWrappable(toHsmKeyType(algorithm.type));
     const { publicKey, uri } = await hsm
       .generate({ id: keyId, algorithm, wrappable })
       .catch(rethrowAsKeysError);
     const created = { keyId, publicKey, gateway: this.#deps.node, uri };
     if (!wrappable || !this.#replication) return created;
+    if (!isNew) return { ...created, wrappable };
     const copies = await this.#replication.sendToAll({ id: keyId, publicKey: parseSpki(publicKey) });
     return { ...created, wrappable, copies };
   }

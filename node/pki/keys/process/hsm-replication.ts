@@ -6,11 +6,12 @@
  * security officer trusts. The wrapped form exists in the two gateways' memory and on the link between them, and is never
  * stored.
  */
-import type { KeyObject } from 'node:crypto';
+import { type KeyObject, randomUUID } from 'node:crypto';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import {
   type GatewayToken,
   KEY_STORE_STREAM,
+  type KeyStoreState,
   keyStoreDecider,
   listRecipientTokens,
 } from '#domain/cluster/master-key-store.ts';
@@ -26,9 +27,11 @@ import type {
   ReceiveOperation,
 } from '#node/pki/keys/forwarding-port.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
+import type { KeyAlgorithm, ReplicationLimit } from '#node/pki/keys/port.ts';
 import { loadSetting, loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { parseSpki, rethrowAsKeysError, testKeyInToken, uriById } from './local-token.ts';
+import { generatePkcs8Key } from './pkcs8-keys.ts';
 
 /** After a failure, new keys do not wait for that gateway for this long. */
 const SKIP_MS = 30_000;
@@ -36,6 +39,7 @@ const SKIP_MS = 30_000;
 export type ReplicatingHsm = Pick<
   HsmPort,
   | 'findWrappingLimit'
+  | 'lacksTransportKey'
   | 'wrapKey'
   | 'importWrappedKey'
   | 'findKey'
@@ -71,6 +75,34 @@ export class HsmReplication {
     const { ledger, hsm } = this.#deps;
     if (!(await loadSetting(ledger, keyStorageSetting)).replicate) return false;
     return (await hsm.findWrappingLimit({ type }).catch(rethrowAsKeysError)) === null;
+  }
+
+  /** See `KeysPort.findReplicationLimit`. */
+  async findLimit(algorithm: KeyAlgorithm): Promise<ReplicationLimit | null> {
+    const { node: self, hsm, forward } = this.#deps;
+    const { publicKey } = await generatePkcs8Key(algorithm);
+    const type = requireType(parseSpki(publicKey));
+    const ownLimit = await hsm.findWrappingLimit({ type }).catch(rethrowAsKeysError);
+    if (ownLimit !== null) return { node: self, problem: ownLimit };
+    const members = await this.#listMembers();
+    const others = (await this.#loadTokens()).tokens.filter(
+      ({ node }) => node !== self && members.includes(node),
+    );
+    for (const { node, wrappingKey, lacks } of others) {
+      if (lacks) return { node, problem: `the token lacks ${lacks.mechanism}` };
+      if (await hsm.lacksTransportKey({ recipientKey: fromBase64Url(wrappingKey) }).catch(rethrowAsKeysError))
+        return {
+          node: self,
+          problem: 'it trusts another token with the cluster key only; repeat `sealgate hsm trust`',
+        };
+      try {
+        await forward([node], { do: 'receive', keyId: randomUUID(), publicKey });
+      } catch (error) {
+        if ((error as KeysError).code === 'wrong-key-type')
+          return { node, problem: (error as Error).message };
+      }
+    }
+    return null;
   }
 
   /** Sends a new key before it is used. Returns its URI on each gateway that took it; the others get it later. */
@@ -152,11 +184,19 @@ export class HsmReplication {
   }
 
   async #listRecipients(): Promise<GatewayToken[]> {
-    const { ledger, node } = this.#deps;
-    const cluster = await loadState(ledger, clusterDecider, CLUSTER_STREAM);
-    if (cluster.status === 'single') return [];
-    const members = cluster.members.map((member) => member.node);
-    return listRecipientTokens(await loadState(ledger, keyStoreDecider, KEY_STORE_STREAM), node, members);
+    const members = await this.#listMembers();
+    if (members.length === 0) return [];
+    return listRecipientTokens(await this.#loadTokens(), this.#deps.node, members);
+  }
+
+  /** Empty on a single gateway. */
+  async #listMembers(): Promise<string[]> {
+    const cluster = await loadState(this.#deps.ledger, clusterDecider, CLUSTER_STREAM);
+    return cluster.status === 'single' ? [] : cluster.members.map(({ node }) => node);
+  }
+
+  #loadTokens(): Promise<KeyStoreState> {
+    return loadState(this.#deps.ledger, keyStoreDecider, KEY_STORE_STREAM);
   }
 }
 

@@ -127,6 +127,7 @@ export function createKeysService(deps: KeysDeps): KeysPort {
       if (softwareKey.form === 'openpgp') return importOpenPgpIntoHsm(hsmKeys, keyId, softwareKey.key);
       return hsmKeys.import([{ id: keyId, key: softwareKey.key, decrypts }]);
     },
+    findReplicationLimit: ({ algorithm }) => hsmKeys.findReplicationLimit(algorithm),
     async replicateHsmKey({ keyId, gateway }) {
       const key = await keys.findHsmKey(keyId);
       if (!key) throw new KeysError('no-such-key', `key ${keyId} is not stored in an HSM`);

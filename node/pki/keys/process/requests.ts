@@ -83,6 +83,7 @@ export const REQUESTS: RequestSchemas<KeysPort> = {
   testHsmKey: z.strictObject({ keyId }),
   hsmKeyUsage: z.strictObject({}),
   copyToHsm: z.strictObject({ keyId }),
+  findReplicationLimit: z.strictObject({ algorithm }),
   replicateHsmKey: z.strictObject({ keyId, gateway: nodeId }),
   generateOpenPgp: z.strictObject({
     ...newOpenPgpKey,

@@ -2,8 +2,7 @@
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { createHsmConsoleClient } from '#node/pki/hsm/client.ts';
-import type { HsmKeyType, HsmStatus } from '#node/pki/hsm/port.ts';
-import { errorCode } from '#node/storage/ledger/execute.ts';
+import type { HsmStatus } from '#node/pki/hsm/port.ts';
 
 export function readTokenStatus({ layout }: ServiceDeps): Promise<HsmStatus | null> {
   const hsm = createHsmConsoleClient(layout);
@@ -18,18 +17,4 @@ export async function requireReadyToken(deps: ServiceDeps): Promise<HsmStatus> {
   const status = await readTokenStatus(deps);
   if (status?.state === 'ready') return status;
   throw new AdminRefusal('unavailable', 'hsm.tokenNotReady');
-}
-
-/** See `HsmPort.findWrappingLimit`. */
-export async function findWrappingLimit(deps: ServiceDeps, type: HsmKeyType): Promise<string | null> {
-  await requireReadyToken(deps);
-  const hsm = createHsmConsoleClient(deps.layout);
-  try {
-    return await hsm.findWrappingLimit({ type });
-  } catch (error) {
-    if (errorCode(error) === null) throw error;
-    throw new AdminRefusal('unavailable', 'hsm.tokenNotReady');
-  } finally {
-    hsm.close();
-  }
 }

@@ -1,6 +1,5 @@
 /** Records which new keys are generated in an HSM, after checking that the tokens can do what the choice needs. */
 import { existsSync } from 'node:fs';
-import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/master-key-store.ts';
 import { ALL_DOMAINS } from '#domain/pki/certificates/certificate-profile.ts';
 import {
   type HsmOpenPgpAlgorithm,
@@ -9,15 +8,14 @@ import {
 } from '#domain/pki/keys/key-storage-policy.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
-import { recordSetting, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { recordSetting, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import { resolveProfile } from '#node/pki/ca/effective-profile.ts';
 import { readKeyStoragePolicy } from '#node/pki/ca/generate-key.ts';
 import { DECRYPTION_USES, SIGNING_USES } from '#node/pki/hsm/key-types.ts';
 import type { HsmCapability, HsmStatus } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import { loadState } from '#node/storage/ledger/execute.ts';
-import { findWrappingLimit, readTokenStatus } from './own-token.ts';
+import { readTokenStatus, requireReadyToken } from './own-token.ts';
 
 /** An omitted field is unchanged. */
 export interface StorageChoiceRequest extends Omit<KeyStoragePolicy, 'openpgp' | 'replicate'> {
@@ -113,26 +111,22 @@ async function listAlgorithmsInUse(deps: ServiceDeps): Promise<AlgorithmsInUse> 
   return { cas: [ca.issuingKey.type, ca.serversKey.type], users };
 }
 
-/** Refuses unless this gateway's token has passed the test, and no other member has published a limit. */
+/** RSA is always tested, because any imported key may be of that type. */
 async function assertReplicable(deps: ServiceDeps, storageChoice: KeyStoragePolicy): Promise<void> {
+  await requireReadyToken(deps);
   const { cas, users } = await listAlgorithmsInUse(deps);
   const { authorities, signing, decryption, openpgp } = storageChoice;
   const used = [...(authorities ? cas : []), ...(signing || decryption ? users : [])];
-  const needsNistCurves = used.includes('ec') || openpgp?.startsWith('nistp');
-  const problem =
-    (await findWrappingLimit(deps, 'rsa')) ?? (needsNistCurves ? await findWrappingLimit(deps, 'ec') : null);
-  if (problem !== null)
-    throw new AdminRefusal('not-allowed', 'hsm.cannotReplicate', { gateway: deps.settings.node, problem });
-  const curveProblem = openpgp === 'curve25519' ? await findWrappingLimit(deps, 'ed25519') : null;
-  if (curveProblem !== null)
-    throw new AdminRefusal('not-allowed', 'hsm.cannotReplicateAlgorithm', { problem: curveProblem });
-  const { tokens } = await loadState(deps.ledger, keyStoreDecider, KEY_STORE_STREAM);
-  for (const { node, name } of deps.models.gateways.members) {
-    const lacks = tokens.find((token) => token.node === node)?.lacks;
-    if (lacks)
-      throw new AdminRefusal('not-allowed', 'hsm.cannotReplicate', {
-        gateway: name,
-        problem: `the token lacks ${lacks.mechanism}`,
-      });
+  const algorithms: KeyAlgorithm[] = [{ type: 'rsa', bits: 2048 }];
+  if (used.includes('ec') || openpgp?.startsWith('nistp')) algorithms.push({ type: 'ec', curve: 'P-256' });
+  if (openpgp === 'curve25519') algorithms.push({ type: 'ed25519' });
+  for (const algorithm of algorithms) {
+    const limit = await deps.keys.findReplicationLimit({ algorithm }).catch(throwRefusal);
+    if (!limit) continue;
+    const { node, problem } = limit;
+    if (algorithm.type === 'ed25519')
+      throw new AdminRefusal('not-allowed', 'hsm.cannotReplicateAlgorithm', { problem });
+    const gateway = deps.models.gateways.findMember(node)?.name ?? deps.settings.node;
+    throw new AdminRefusal('not-allowed', 'hsm.cannotReplicate', { gateway, problem });
   }
 }

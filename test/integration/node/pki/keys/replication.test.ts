@@ -244,6 +244,29 @@ describe('a replicated key', () => {
     }
   });
 
+  it('cannot be requested by asking for it to be generated', async () => {
+    down.add(TWO);
+    const key = await generate(ONE);
+    down.clear();
+    await gateways[ONE].replicate(TWO, [recorded.at(-2)]); // Gateway 2 counts as reachable again.
+    await gateways[TWO].generate(key.keyId, P256, [ONE]);
+    assert.equal(await worksOn(TWO, key), false);
+  });
+
+  it("is not chosen if another member's token cannot take it, or is trusted only as by release 1.0.0", async (t) => {
+    assert.equal(await gateways[ONE].findReplicationLimit(P256), null);
+    const limited = t.mock.method(tokens.of[THREE].hsm, 'findWrappingLimit', async () => 'no key wrap');
+    assert.deepEqual(await gateways[ONE].findReplicationLimit(P256), { node: THREE, problem: 'no key wrap' });
+    limited.mock.restore();
+    tokens.of[ONE].asUser(`
+      const [key] = findObjects(session, [{ type: pkcs11.CKA_LABEL, value: 'Sealgate transport key' }]);
+      p11.C_DestroyObject(handle, key);
+    `);
+    assert.match((await gateways[ONE].findReplicationLimit(P256)).problem, /repeat `sealgate hsm trust`/);
+    await trust(ONE, TWO);
+    assert.equal(await gateways[ONE].findReplicationLimit(P256), null);
+  });
+
   it('can be one that was imported', async () => {
     const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-384' });
     const moved = await gateways[ONE].import([{ id: 'moved', key: privateKey, decrypts: true }]);

@@ -48,6 +48,7 @@ describe('a token that cannot restrict the wrapping of private keys', () => {
     ['rejects', 'CKA_WRAP_WITH_TRUSTED', /rejects CKA_WRAP_WITH_TRUSTED/],
     ['ignores', 'CKA_MODIFIABLE', /ignores CKA_MODIFIABLE/],
     ['ignores', 'CKA_COPYABLE', /ignores CKA_COPYABLE/],
+    ['ignores', 'CKA_ALLOWED_MECHANISMS', /ignores CKA_ALLOWED_MECHANISMS/],
     ['rejects', 'CKA_ALLOWED_MECHANISMS', /cannot wrap NIST curve keys \(CKR_ATTRIBUTE_TYPE_INVALID/],
     ['wrap', 'CKR_KEY_NOT_WRAPPABLE', /cannot wrap NIST curve keys \(CKR_KEY_NOT_WRAPPABLE/],
   ];
