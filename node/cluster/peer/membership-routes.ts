@@ -106,6 +106,10 @@ export function joinRoute(
     if (!request) return refusalReply('malformed');
     const refusal = await cluster.checkAdmission(request);
     if (refusal) return refuse(request.node, refusal);
+    log.info(
+      { member: request.node, endpoints: request.endpoints },
+      'checking the path to a joining gateway',
+    );
     const { members } = await cluster.view();
     return jsonReply({
       name: settings.node,
