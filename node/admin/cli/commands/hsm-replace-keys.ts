@@ -91,5 +91,5 @@ function formatRows(rows: readonly Row[]): Lines {
 const formatQuarantine = ({ released, isComplete }: Result['quarantine']): Lines => [
   released > 0 && `released from the quarantine: ${plural(released, 'message')} that needed a lost key`,
   !isComplete &&
-    '! Messages that needed a lost key may still be quarantined. Repeat the command when all gateways respond.',
+    '! Messages that needed a lost key may still be quarantined. To release them: sealgate quarantine',
 ];

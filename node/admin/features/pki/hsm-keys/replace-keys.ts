@@ -58,7 +58,7 @@ export interface ReplacedKeys {
 export interface ReleasedMessages {
   /** The number that went back through the rules. */
   readonly released: number;
-  /** False if a release failed, or a gateway did not respond. */
+  /** False if a release failed or needs approval, or a gateway did not respond. */
   readonly isComplete: boolean;
 }
 
@@ -147,7 +147,7 @@ async function replaceGroup(deps: StepDeps, group: Group, actor: Actor): Promise
 }
 
 /** Messages that still need a lost key, such as those that are encrypted to one, return to the quarantine by themselves. */
-async function releaseMessages({ queue }: ReplaceKeysDeps, actor: Actor): Promise<ReleasedMessages> {
+async function releaseMessages({ queue, models }: ReplaceKeysDeps, actor: Actor): Promise<ReleasedMessages> {
   const filters = {
     search: KEY_NOT_IN_HSM_MESSAGE,
     kind: null,
@@ -168,6 +168,8 @@ async function releaseMessages({ queue }: ReplaceKeysDeps, actor: Actor): Promis
     isComplete &&= page.silent.length + page.partial.length === 0;
     after = page.next;
   } while (after !== null);
+  if (models.approvals.isRequiredFor('release-held-mail'))
+    return { released: 0, isComplete: isComplete && ids.length === 0 };
   const results = await queue.actOnMany({ act: 'release', ids }, actor);
   const released = results.filter(({ problem }) => problem === null).length;
   return { released, isComplete: isComplete && released === ids.length };

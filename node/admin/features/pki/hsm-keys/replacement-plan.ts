@@ -87,7 +87,20 @@ export async function planReplacement(
     .map(({ key: { facts }, holders }) => toReplacement(context, facts, holders.length === 0))
     .sort((a, b) => rank(a.step) - rank(b.step));
   const lostKeyIds = stranded.flatMap(({ key, holders }) => (holders.length === 0 ? key.facts.keyId : []));
-  return skipBlocked(models, replacements, new Set(lostKeyIds));
+  return skipBlocked(models, skipUnapproved(models, replacements), new Set(lostKeyIds));
+}
+
+/** New certificates for several users are a bulk reissue. If that needs approval, only `reissue start` can obtain it. */
+function skipUnapproved(
+  { approvals }: ReadModels,
+  replacements: readonly Replacement[],
+): readonly Replacement[] {
+  const isReissue = ({ step, isLost }: Replacement): boolean => step.kind === 'certificate' && !isLost;
+  const owners = new Set(replacements.filter(isReissue).map(({ facts }) => ownerName(facts)));
+  if (owners.size < 2 || !approvals.isRequiredFor('reissue-certificates')) return replacements;
+  return replacements.map((replacement) =>
+    isReissue(replacement) ? { ...replacement, step: skip('reissueNeedsApproval') } : replacement,
+  );
 }
 
 /** No further token can ever get the key. */
@@ -126,8 +139,9 @@ function chooseStep(context: PlanContext, facts: KeyDetails, isLost: boolean): R
   const { keyId, owner, technology, usage } = facts;
   if (owner.kind === 'person') {
     const user = models.users.findDomain(owner.address) && models.users.findEnrolled(owner.address);
-    if (!user) return { kind: 'retire' };
-    return technology === 'openpgp' ? { kind: 'openpgp' } : chooseSmimeStep(context, facts, isLost);
+    // An OpenPGP key is never just retired: that means that it has a successor with all its secrets.
+    if (technology === 'openpgp') return { kind: 'openpgp' };
+    return user ? chooseSmimeStep(context, facts, isLost) : { kind: 'retire' };
   }
   if (technology === 'openpgp') return { kind: 'company-key' };
   if (usage === 'authority') return chooseCaStep(context, facts);

@@ -7,7 +7,7 @@ import { findProofCaChain } from '#node/pki/delivery-proofs/issue-proof.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-/** `current`: new mail or certificates need it. `old`: it only decrypts old mail, or signs the CRLs of a replaced CA. */
+/** `current`: new mail or certificates need it. `old`: it only decrypts old mail, signs the CRLs of a replaced CA, or awaits its CA certificate. */
 export type KeyUse = 'current' | 'old' | 'none';
 
 export function createKeyUseLookup(models: ReadModels, nowMs: Instant): (key: OwnKey) => KeyUse {
@@ -28,7 +28,8 @@ export function createKeyUseLookup(models: ReadModels, nowMs: Instant): (key: Ow
 function isUserKeyCurrent(models: ReadModels, key: OwnKey, address: string, nowMs: Instant): boolean {
   if (key.status !== 'active') return false;
   const user = models.users.findEnrolled(address);
-  if (key.facts.technology === 'openpgp') return user?.openPgp?.keyId === key.facts.keyId;
+  if (key.facts.technology === 'openpgp')
+    return user?.openPgp?.keyId === key.facts.keyId && Boolean(models.users.findDomain(address));
   const assigned = user?.smime;
   if (assigned && listSmimeKeys(assigned).some(({ keyId }) => keyId === key.facts.keyId)) return true;
   const certified = listCertifiedKeys(models, address).filter((item) => item.key === key);
@@ -47,7 +48,9 @@ function listCaKeyUses(models: ReadModels, nowMs: Instant): Map<string, KeyUse> 
   const valid = all.filter(
     ({ sha256, notAfter }) => notAfter >= nowMs && certificates.get(sha256)?.status !== 'revoked',
   );
-  return new Map(valid.map((ca) => [ca.keyId, currentIds.includes(ca.authorityId) ? 'current' : 'old']));
+  const uses = new Map<string, KeyUse>(cas.issuing.requests.map(({ keyId }) => [keyId, 'old']));
+  for (const ca of valid) uses.set(ca.keyId, currentIds.includes(ca.authorityId) ? 'current' : 'old');
+  return uses;
 }
 
 const listAbandonedDkimKeys = ({ dkim }: ReadModels): string[] =>

@@ -10,6 +10,7 @@ import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { type KeyStoragePolicy, keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
+import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { replaceKeysCommand } from '#node/admin/cli/commands/hsm-replace-keys.ts';
 import { createDkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
@@ -235,6 +236,31 @@ describe('keys that only one token has', () => {
     assert.match(rows[0]!.note, /stored in the event log/);
     assert.notEqual(smimeOf(ANNA).signature.keyId, old.signature.keyId);
     assert.equal(smimeOf(ANNA).encryption.keyId, old.encryption.keyId);
+  });
+
+  it('are not reissued in bulk, nor is mail released, past a four-eyes rule', async (t) => {
+    await choose({ ...NONE, signing: true });
+    for (const address of [ANNA, 'bert@example.org'])
+      await createKeys(parts, { address, technology: 'smime' }, by());
+    await choose(NONE);
+    t.mock.method(parts.models.approvals, 'isRequiredFor', () => true);
+    quarantine = [{ holdId: 'a', reason: KEY_NOT_IN_HSM_MESSAGE, rule: null }];
+    const { isOk, rows } = await run();
+    assert.deepEqual(outcomes(rows), [`${ANNA} skipped`, 'bert@example.org skipped']);
+    assert.match(rows[0].note, /sealgate reissue start/);
+    assert.deepEqual([isOk, quarantine.length], [false, 1]);
+  });
+
+  it('of OpenPGP go on decrypting when their domain has been removed', async () => {
+    await choose({ ...NONE, openpgp: 'nistp256' });
+    await createKeys(parts, { address: ANNA, technology: 'openpgp' }, by());
+    await choose(NONE);
+    await perform(parts, mailDomainDecider, mailDomainStream(DOMAIN), { type: 'RemoveMailDomain' }, by());
+    assert.deepEqual(outcomes((await run([ANNA])).rows), []);
+    assert.deepEqual(
+      parts.models.ownKeys.listByAddress(ANNA).map(({ status }) => status),
+      ['active'],
+    );
   });
 
   it('go on signing for DKIM until DNS has their successors', async () => {
