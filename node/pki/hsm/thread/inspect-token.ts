@@ -1,5 +1,5 @@
 /** What `sealgate hsm setup` and `hsm trust` find out in their own process, without the gateway. All errors are `unavailable`. */
-import type { PKCS11 } from 'pkcs11js';
+import pkcs11, { type PKCS11 } from 'pkcs11js';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import { type LoginResult, logIn, OPERATIONS, type TokenInfo } from './operations.ts';
 import { findSoftHsmFolder, syncSoftHsm } from './softhsm-files.ts';
@@ -60,6 +60,13 @@ export function testToken(selector: TokenSelector, pin: string): TestedToken {
   });
 }
 
+/** A library that cannot start gives only CKR_GENERAL_ERROR, and does not yet say who made it. */
+function adviseOnConfiguration(module: string): string {
+  return /softhsm/i.test(module)
+    ? "Check SoftHSM's configuration file (softhsm2.conf, or the one that SOFTHSM2_CONF names): this user must be able to read it and the token folder in directories.tokendir, which must exist."
+    : "Check the library's configuration, and that this user can read it.";
+}
+
 function withModule<Result>(module: string, action: (p11: PKCS11) => Result): Result {
   try {
     const p11 = loadModule(module);
@@ -70,6 +77,8 @@ function withModule<Result>(module: string, action: (p11: PKCS11) => Result): Re
     if (error instanceof TokenAbsentError || error instanceof ModuleLoadError)
       throw new HsmError('unavailable', error.message);
     if (pkcs11ErrorCode(error) === null) throw error;
-    throw new HsmError('unavailable', `the module failed: ${(error as Error).message}`);
+    const problem = `the module failed: ${(error as Error).message}`;
+    const isGeneral = pkcs11ErrorCode(error) === pkcs11.CKR_GENERAL_ERROR;
+    throw new HsmError('unavailable', isGeneral ? `${problem}\n${adviseOnConfiguration(module)}` : problem);
   }
 }
