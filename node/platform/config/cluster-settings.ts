@@ -4,6 +4,8 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { editable } from './editable.ts';
 import { filePath, listenAddress, port, programPath } from './setting-schemas.ts';
 
+export const DEFAULT_CLUSTER_PORT = 2528;
+
 const hostAndPort = z.string().regex(/^[^\s/]+:\d{1,5}$/, 'host:port');
 
 export const clusterSettings = z.strictObject({
@@ -11,7 +13,7 @@ export const clusterSettings = z.strictObject({
   peer: z
     .strictObject({
       address: listenAddress,
-      port: port.default(2528),
+      port: port.default(DEFAULT_CLUSTER_PORT),
       /** The `host:port` that the others connect to. Defaults to `address:port`. */
       advertise: hostAndPort.optional(),
     })

@@ -86,12 +86,10 @@ async function deriveSettings(
   const ownAddress = await findSourceAddress(host, Number(port));
   if (ownAddress === null) throw new ClusterError('unreachable', `This machine has no route to ${host}.`);
   const serviceName = draftSettings(settings, [], sharedBy(member)).settings.service.name;
-  const takenHostnames = [EXAMPLE_HOSTNAME, member.hostname, serviceName];
-  const hostname =
-    givenHostname ??
-    (takenHostnames.includes(settings.hostname) ? await findMachineName() : settings.hostname);
-  if (hostname === null || takenHostnames.includes(hostname))
-    throw new ClusterError('refused', 'This machine needs a DNS name of its own. Pass it with --hostname.');
+  const hostname = await chooseHostname(givenHostname, settings.hostname, {
+    member: member.hostname,
+    service: serviceName,
+  });
   return [
     { path: ['node'], value: findFreeName(settings.node, member.takenNames) },
     { path: ['hostname'], value: hostname },
@@ -99,6 +97,28 @@ async function deriveSettings(
     { path: ['tryOut'], value: member.isDemo },
     ...(await deriveClusterAddresses(settings, hostname, ownAddress)),
   ];
+}
+
+/** Rejects with ClusterError if this machine has no name of its own. */
+export async function chooseHostname(
+  given: string | undefined,
+  current: string,
+  { member, service }: { readonly member: string; readonly service: string | undefined },
+): Promise<string> {
+  const uses = new Map([
+    [EXAMPLE_HOSTNAME, 'only an example'],
+    [member.toLowerCase(), 'the name of a member'],
+    [service?.toLowerCase(), 'the name that the gateways share'],
+  ]);
+  const findUse = (name: string): string | undefined => uses.get(name.toLowerCase());
+  const hostname = given ?? (findUse(current) ? await findMachineName() : current);
+  if (hostname !== null && !findUse(hostname)) return hostname;
+  throw new ClusterError(
+    'refused',
+    given === undefined
+      ? 'This machine needs a DNS name of its own. Pass it with --hostname.'
+      : `--hostname ${given} is ${findUse(given)}. Choose a DNS name that only this machine has.`,
+  );
 }
 
 function findFreeName(preferred: string, taken: readonly string[]): string {

@@ -21,11 +21,13 @@ import {
 } from '#node/cluster/membership/join-protocol.ts';
 import { exchange, PeerError, splitAddress } from '#node/cluster/peer/link/peer-client.ts';
 import { nodeIdFromCertificate } from '#node/cluster/peer/link/peer-identity.ts';
+import { DEFAULT_CLUSTER_PORT } from '#node/platform/config/cluster-settings.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { retryWhileWorking } from '#node/platform/runtime/retry-while-working.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { JoinToken } from './join-token.ts';
 
+const PORT_MAX = 65_535;
 const CONNECT_TIMEOUT_MS = 10_000;
 const JOIN_TIMEOUT_MS = 60_000; // The member waits for the quorum and for signatures.
 const NO_QUORUM_WINDOW_MS = 30_000; // An election takes seconds.
@@ -88,8 +90,11 @@ async function post(
 ): Promise<MemberReply> {
   const createdMs = performance.now();
   const [host, port] = splitAddress(address);
-  if (host === '' || !/^\d{1,5}$/.test(port))
-    throw new ClusterError('refused', `${address} is not HOST:PORT.`);
+  if (!/^[^\s/]+$/.test(host) || !/^\d{1,5}$/.test(port) || Number(port) > PORT_MAX)
+    throw new ClusterError(
+      'refused',
+      `${address} is not HOST:PORT. Give the member's name or IP address and its cluster port (normally ${DEFAULT_CLUSTER_PORT}), not a URL.`,
+    );
   const caPem = await fetchPinnedCa(host, Number(port), token);
   const send = (): Promise<MemberReply> => {
     // The member would take the time spent waiting for a difference between the clocks.
@@ -163,10 +168,12 @@ function fetchPinnedCa(host: string, port: number, token: JoinToken): Promise<st
       socket.destroy();
       reject(error);
     };
+    const portHint =
+      port === DEFAULT_CLUSTER_PORT ? '' : ` The cluster port is normally ${DEFAULT_CLUSTER_PORT}.`;
     const failUnreachable = (reason: string, code?: string): void => {
       const remedy = isNameError(code)
         ? `Add ${host} to DNS.`
-        : `Check that the gateway runs there, and allow TCP port ${port} from this machine to it.`;
+        : `Check that the gateway runs there, and allow TCP port ${port} from this machine to it.${portHint}`;
       fail(
         new ClusterError(
           'unreachable',
@@ -175,14 +182,23 @@ function fetchPinnedCa(host: string, port: number, token: JoinToken): Promise<st
       );
     };
     socket.setTimeout(CONNECT_TIMEOUT_MS, () => failUnreachable(`silent for ${CONNECT_TIMEOUT_MS / 1000} s`));
-    socket.once('error', (error: NodeJS.ErrnoException) => failUnreachable(error.message, error.code));
+    socket.once('error', ({ message, code = '' }: NodeJS.ErrnoException) => {
+      const isOtherProtocol = code.startsWith('ERR_SSL_') || code === 'EPROTO';
+      if (!isOtherProtocol) return failUnreachable(message, code);
+      fail(
+        new ClusterError(
+          'unreachable',
+          `${host}:${port} is not a cluster port: another service answers there.\nUse the member's cluster port (cluster.peer.port, normally ${DEFAULT_CLUSTER_PORT}).`,
+        ),
+      );
+    });
     socket.once('secureConnect', () => {
       const presented = toDerChain(socket.getPeerCertificate(true));
       const pinnedCa = presented.find(
         (raw) => createHash('sha256').update(raw).digest('hex') === token.caSha256,
       );
       if (!pinnedCa) {
-        const message = `${host}:${port} belongs to another cluster than the token, or the connection is being intercepted. Nothing was sent to it. Removing a gateway invalidates earlier tokens: make a new one.`;
+        const message = `${host}:${port} belongs to another cluster than the token, or the connection is being intercepted. Nothing was sent to it. Removing a gateway invalidates earlier tokens: make a new one.${portHint}`;
         fail(new ClusterError('foreign-authority', message));
         return;
       }
