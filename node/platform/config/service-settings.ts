@@ -14,7 +14,7 @@ const DNS_NAME = /^(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z][a-z0-9-]{0,6
 const NOT_ASSIGNABLE =
   /^(?:0\.|127\.|2(?:2[4-9]|[3-5]\d)\.|ff[0-9a-f]{2}:|fe[89ab][0-9a-f]:|[0:]+1?$|[0:]+:ffff:)/i;
 
-function isVirtualAddress(text: string): boolean {
+export function isVirtualAddress(text: string): boolean {
   const [, address = '', prefix] = /^([0-9a-f.:]+)\/([1-9]\d{0,2})$/i.exec(text) ?? [];
   const version = isIP(address);
   if (version === 0 || NOT_ASSIGNABLE.test(address) || Number(prefix) > (version === 4 ? 32 : 128))

@@ -11,6 +11,7 @@ import {
   deriveClusterAddresses,
   findMachineName,
   hasClusterAddress,
+  resolveHost,
 } from '#node/cluster/membership/machine-settings.ts';
 import { findHolder } from '#node/host/network/find-holder.ts';
 import { isLoopback } from '#node/platform/config/address-syntax.ts';
@@ -21,6 +22,7 @@ import {
   type SettingsDraft,
   writeSettings,
 } from '#node/platform/config/edit-settings.ts';
+import { isVirtualAddress } from '#node/platform/config/service-settings.ts';
 import { EXAMPLE_HOSTNAME } from '#node/platform/config/setting-defaults.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
@@ -52,14 +54,20 @@ export interface AddressPlan {
 }
 
 /** Returns the service address with its prefix length, and this machine's own address in that subnet. */
-function placeInSubnet(address: string): { cidr: string; ownAddress: string } {
-  const subnets = localAddresses().map(({ cidr }) => cidr);
+export function placeInSubnet(
+  address: string,
+  subnets: readonly string[],
+): { cidr: string; ownAddress: string } {
   const own = subnets.find((cidr) => isInSubnet(address, cidr) && !isSameHost(cidr, address));
   if (own === undefined)
     throw new CommandFailed(
       `${address} is not an unused address in a subnet of this machine, which has ${subnets.join(', ') || 'none'}.`,
     );
   const cidr = address.includes('/') ? address : `${address}${own.slice(own.indexOf('/'))}`;
+  if (!isVirtualAddress(cidr))
+    throw new CommandFailed(
+      `--address must be a host address with a valid prefix length, and not a network or broadcast address: ${cidr}`,
+    );
   return { cidr, ownAddress: stripCidrPrefix(own) };
 }
 
@@ -103,6 +111,17 @@ async function checkAddress(settings: Settings, next: Settings, cidr: string): P
   );
 }
 
+/** Never blocks: with split DNS or NAT, clients get other addresses than this machine does. */
+export function checkServiceName(name: string, resolved: readonly string[], cidr: string): PathFinding[] {
+  const address = stripCidrPrefix(cidr);
+  if (resolved.length === 0)
+    return [{ isBlocking: false, text: `${name} does not resolve. Point it to ${address} in DNS.` }];
+  const sameFamily = resolved.filter((other) => isIPv4(other) === isIPv4(address));
+  if (sameFamily.length > 0 && sameFamily.every((other) => isSameHost(other, address))) return [];
+  const text = `${name} resolves to ${resolved.join(', ')} on this machine. Only clients that reach ${address} fail over: point the name there, unless split DNS or NAT already does.`;
+  return [{ isBlocking: false, text }];
+}
+
 /** Changes nothing. */
 export async function planServiceAddress(
   { settings, layout }: CommandContext,
@@ -110,7 +129,8 @@ export async function planServiceAddress(
 ): Promise<AddressPlan> {
   if (settings.tryOut)
     throw new CommandFailed('This gateway is in demo mode. First run: sealgate setup apply --leave-demo');
-  const { cidr, ownAddress } = placeInSubnet(request.address);
+  const subnets = localAddresses().map((local) => local.cidr);
+  const { cidr, ownAddress } = placeInSubnet(request.address, subnets);
   const { name, hostname } = await chooseNames(settings, request);
   const { service } = settings;
   const isSet = service.name === name && service.addresses.includes(cidr) && settings.hostname === hostname;
@@ -129,6 +149,7 @@ export async function planServiceAddress(
   const findings = await Promise.all([
     checkMachine(draft.settings, settings),
     checkAddress(settings, draft.settings, cidr),
+    resolveHost(name).then((resolved) => checkServiceName(name, resolved, cidr)),
   ]);
   return { name, draft, findings: findings.flat() };
 }

@@ -25,6 +25,8 @@ const NO_DOWNGRADE_NOTE =
 
 const ipAddress = valueType('ADDRESS', (text, label) => {
   if (isIP(stripCidrPrefix(text)) === 0) throw new UsageError(`${label} must be an IP address`);
+  if (!/^[^/]+(?:\/\d{1,3})?$/.test(text))
+    throw new UsageError(`${label} takes a prefix length, such as ${stripCidrPrefix(text)}/24, or none`);
   return text;
 });
 
@@ -135,7 +137,12 @@ async function initWithAddress(context: CommandContext, input: AddressInput): Pr
     !isLoopback(web.address) && `admin UI         https://${name}:${web.port}/`,
   ];
   if (input.dryRun) {
-    print({ name, hostname, addresses: service.addresses }, summary, 'no problems found', NO_DOWNGRADE_NOTE);
+    print(
+      { name, hostname, addresses: service.addresses, findings },
+      summary,
+      findings.length > 0 ? preflight.formatFindings(findings) : 'no problems found',
+      NO_DOWNGRADE_NOTE,
+    );
     return true;
   }
   await addresses.applyServiceAddress(context, plan);
@@ -148,10 +155,11 @@ async function initWithAddress(context: CommandContext, input: AddressInput): Pr
   const links = await addresses.moveLinks(api, settings.hostname, name, reason);
   const join = await api.cluster.token.mutate({ reason });
   print(
-    { ...result, name, hostname, addresses: service.addresses, join },
+    { ...result, name, hostname, addresses: service.addresses, findings, join },
     summary,
     certificateLines,
     links.map((url) => `new links lead to ${url}`),
+    preflight.formatFindings(findings),
     result.plan.filter((line) => line.startsWith('warning:')),
     '',
     'next, run this on the second gateway:',
