@@ -4,15 +4,17 @@
  * @story
  */
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { after, before, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import { keyNote } from '#node/admin/features/pki/certificates/import-notes.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { degraded } from '#test/support/node/admin/server/fake-cluster/cluster-states.ts';
 import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
 import { addHsmKey, fakeKeyHolders } from '#test/support/node/admin/server/fake-cluster/fake-hsm-keys.ts';
 import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { chooseFor } from './member-menu.ts';
-import { type PageStage, pageStage } from './page-stage.ts';
+import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const SINGLE = 'Only one gateway can use 1 HSM key';
 let stage: PageStage;
@@ -40,9 +42,62 @@ it('lists the keys at risk with their remedy, and accepts one', async () => {
   await stage.readableInDark('HSM keys at risk');
   await page.getByRole('button', { name: 'Accept a risk' }).click();
   await page.getByRole('dialog').getByLabel('Keys', { exact: true }).selectOption('decryption');
+  await page.getByRole('dialog').getByLabel('Decision').selectOption('single');
   await stage.confirm('Save');
+  await page.getByText('Keys covered: 1. Keys still at risk: 1.').waitFor();
   await page.getByRole('row', { name: /ben@example.org risk accepted/ }).waitFor();
   await page.getByText(SINGLE).waitFor({ state: 'detached' });
+});
+
+it('proposes to accept the lost key, and warns of an acceptance that covers no key', async () => {
+  const dialog = page.getByRole('dialog');
+  await page.getByRole('button', { name: 'Accept a risk' }).click();
+  assert.equal(await dialog.getByLabel('Decision').inputValue(), 'lost');
+  await dialog.getByLabel('Reason').fill('the token is gone');
+  await dialog.getByRole('button', { name: 'Save' }).click();
+  await dialog.getByText('Replace it first, with sealgate hsm replace-keys.').waitFor();
+  await dialog.getByLabel('Keys', { exact: true }).selectOption('authorities');
+  await dialog.getByLabel('Decision').selectOption('single');
+  await dialog.getByRole('button', { name: 'Save' }).click();
+  await dialog.locator('[data-tone=warn]', { hasText: 'covers no key that is at risk' }).waitFor();
+  await dialog.getByRole('button', { name: 'Cancel' }).click();
+});
+
+it('reports a replacement with DNS records that fit a phone, and points to its own field', async (t) => {
+  const key = { keyId: randomUUID(), owner: 'dkim-example.org', technology: 'smime', usage: 'sign' } as const;
+  const planned = { ...key, outcome: 'planned', note: '' } as const;
+  const root = {
+    ...key,
+    owner: 'internal',
+    outcome: 'skipped',
+    ...keyNote('rootNotNamed', { name: 'internal' }),
+  } as const;
+  const name = 'sealgate2._domainkey.example.org';
+  const records = [{ name, text: `v=DKIM1; k=rsa; p=${'A'.repeat(392)}`, zoneLine: '' }];
+  const note = keyNote('dkimUnused', { domain: 'example.org', name: 'sealgate2' });
+  const { keyReplacement } = web.services;
+  t.mock.method(keyReplacement, 'plan', async ({ select }: { select: string[] }) =>
+    select.length > 0 ? [planned] : [root],
+  );
+  t.mock.method(keyReplacement, 'replace', async () => ({
+    rows: [{ ...key, outcome: 'replaced', ...note, records }],
+    isStopped: false,
+    quarantine: { released: 0, isComplete: true },
+  }));
+  const dialog = page.getByRole('dialog');
+  await page.getByRole('button', { name: 'Replace keys at risk' }).click();
+  await dialog.getByText('enter internal in the field above').waitFor();
+  await dialog.getByLabel('Address, CA ID or key ID').fill(key.owner);
+  await dialog.getByLabel('Reason').fill('the token is gone');
+  await dialog.getByRole('button', { name: 'Replace keys', exact: true }).click();
+  await dialog.locator('[data-tone=good]', { hasText: 'Keys replaced: 1 of 1.' }).waitFor();
+  await dialog.getByRole('button', { name: 'Copy' }).waitFor();
+  assert.equal(await dialog.getByRole('alert').count(), 0);
+  await page.setViewportSize(PHONE);
+  await stage.readableInDark('replaced keys');
+  assert.equal(await dialog.evaluate((element) => element.scrollWidth - element.clientWidth), 0);
+  await page.setViewportSize(DESKTOP);
+  await dialog.getByRole('button', { name: 'Cancel' }).click();
 });
 
 it('asks for replication, and shows why the server refuses it', async (t) => {

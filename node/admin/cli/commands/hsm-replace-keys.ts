@@ -83,7 +83,7 @@ function formatRows(rows: readonly Row[]): Lines {
       usage: (r) => (r.technology === 'openpgp' ? `${r.usage} (OpenPGP)` : r.usage),
       result: (r) => (r.note === '' ? RESULTS[r.outcome] : `${RESULTS[r.outcome]}: ${r.note}`),
     }),
-    [...new Set(rows.flatMap(({ records = [] }) => records))],
+    [...new Set(rows.flatMap(({ records = [] }) => records).map(({ zoneLine }) => zoneLine))],
     counts.map(([result, { length }]) => `${result}: ${length} of ${plural(rows.length, 'key')}`),
   ];
 }

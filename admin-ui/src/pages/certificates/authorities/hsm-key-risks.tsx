@@ -72,7 +72,7 @@ export function HsmKeyRisks({ hsm: { keys, accepted } }: { hsm: HsmKeys }) {
           rowKey={({ keyId }) => keyId}
         />
       )}
-      <AcceptButton />
+      <AcceptButton keys={keys} />
     </Stack>
   );
 }
@@ -94,7 +94,7 @@ const keyColumns = (t: TFunction): Column<HsmKey>[] => [
   { label: t('residentKeys.column.id'), value: (row) => row.keyId },
 ];
 
-function AcceptButton() {
+function AcceptButton({ keys }: { keys: readonly HsmKey[] }) {
   const { t } = useTranslation();
   const can = useCan();
   const [opened, setOpened] = useState(false);
@@ -102,22 +102,42 @@ function AcceptButton() {
   return (
     <Group>
       <SecondaryButton onClick={() => setOpened(true)}>{t('residentKeys.accept.title')}</SecondaryButton>
-      {opened && <AcceptDialog onClose={() => setOpened(false)} />}
+      {opened && <AcceptDialog keys={keys} onClose={() => setOpened(false)} />}
     </Group>
   );
 }
 
-function AcceptDialog({ onClose }: { onClose(): void }) {
+/** Starts with the gravest risk. A kind also covers future keys, so only one is proposed, and only if a key needs it. */
+function proposeAcceptance(keys: readonly HsmKey[]): { selector: string; decision: Decision } {
+  if (keys.some(({ availability }) => availability === 'lost')) return { selector: 'all', decision: 'lost' };
+  const single = keys.find(({ availability }) => availability === 'single' || availability === 'pending');
+  if (!single) return { selector: '', decision: 'single' };
+  // A kind does not cover wrappable keys.
+  return { selector: single.wrappable ? single.keyId : single.kind, decision: 'single' };
+}
+
+function AcceptDialog({ keys, onClose }: { keys: readonly HsmKey[]; onClose(): void }) {
   const { t } = useTranslation();
-  const { selector, fields } = useKeySelection();
-  const [decision, setDecision] = useState<Decision>('single');
+  const proposal = proposeAcceptance(keys);
+  const { selector, fields } = useKeySelection(proposal.selector);
+  const [decision, setDecision] = useState<Decision>(proposal.decision);
+  const [warning, setWarning] = useState('');
   const save = async (reason: string): Promise<void> => {
-    const { atRisk } = await api.residentKeys.accept.mutate({ select: [selector], decision, reason });
-    toast(t('residentKeys.accept.done', { number: atRisk }));
+    setWarning('');
+    const { covered, atRisk } = await api.residentKeys.accept.mutate({
+      select: [selector],
+      decision,
+      reason,
+    });
+    if (decision === 'withdraw') toast(t('residentKeys.accept.done', { number: atRisk }));
+    else if (covered > 0) toast(t('residentKeys.accept.covered', { covered, number: atRisk }));
+    else return setWarning(t('residentKeys.accept.noneCovered', { number: atRisk }));
+    onClose();
   };
   return (
     <ReasonDialog
       {...dialogTexts(t, 'residentKeys.accept')}
+      staysOpen
       blocked={selector === ''}
       onClose={onClose}
       onConfirm={save}
@@ -130,6 +150,7 @@ function AcceptDialog({ onClose }: { onClose(): void }) {
         value={decision}
         onChange={setDecision}
       />
+      {warning !== '' && <Notice tone="warn">{warning}</Notice>}
     </ReasonDialog>
   );
 }

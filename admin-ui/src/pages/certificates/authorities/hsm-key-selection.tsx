@@ -7,11 +7,12 @@ import { SelectField } from '#ui/components/select-field.tsx';
 
 const GROUPS = ['authorities', 'signing', 'decryption', 'dkim', 'openpgp', 'imported', 'all', 'one'];
 
-/** `selector` is empty until a name is entered. */
-export function useKeySelection() {
+/** `initial` is a group or a name. `selector` is empty until a name is entered. */
+export function useKeySelection(initial = 'authorities') {
   const { t } = useTranslation();
-  const [group, setGroup] = useState('authorities');
-  const [name, setName] = useState('');
+  const isGroup = GROUPS.includes(initial);
+  const [group, setGroup] = useState(isGroup ? initial : 'one');
+  const [name, setName] = useState(isGroup ? '' : initial);
   const fields = (
     <>
       <SelectField

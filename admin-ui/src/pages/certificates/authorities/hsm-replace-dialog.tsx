@@ -11,9 +11,10 @@ import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { TextField } from '#ui/components/fields.tsx';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
-import { ErrorNotice } from '#ui/components/notice.tsx';
-import { BodyText, Problems } from '#ui/components/text.tsx';
+import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { BodyText, LongText } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
+import { DkimRecord } from '../../mail-flow/dkim/dkim-record.tsx';
 import { noteText } from '../note-text.ts';
 
 const OWNERS_PER_BATCH = 4;
@@ -21,18 +22,36 @@ const OWNERS_SHOWN = 3;
 
 type Row = Awaited<ReturnType<typeof api.residentKeys.planReplacement.query>>[number];
 
-/** Each note once, with the first of its owners, and then the DNS records to publish. */
+interface Report {
+  readonly summary: string;
+  readonly isComplete: boolean;
+  readonly rows: readonly Row[];
+  /** No message is left in the quarantine for a lost key. */
+  readonly isReleased: boolean;
+}
+
+/** These notes name a command for what the dialog's own field does. */
+const DIALOG_NOTES: Readonly<Record<string, string>> = {
+  'keyNote.rootNotNamed': 'residentKeys.replace.rootNotNamed',
+  'keyNote.issuerLost': 'residentKeys.replace.issuerLost',
+};
+
+function formatNote({ note, noteCode }: Row, t: TFunction): string {
+  const code = noteCode && { ...noteCode, code: DIALOG_NOTES[noteCode.code] ?? noteCode.code };
+  return noteText({ note, noteCode: code }, t);
+}
+
+/** Each note once, with the first of its owners. */
 function formatNotes(rows: readonly Row[], t: TFunction): string[] {
   const owners = new Map<string, Set<string>>();
   for (const row of rows.filter(({ note }) => note !== '')) {
-    const text = noteText(row, t);
+    const text = formatNote(row, t);
     owners.set(text, (owners.get(text) ?? new Set<string>()).add(row.owner));
   }
-  const notes = [...owners].map(([text, names]) => {
+  return [...owners].map(([text, names]) => {
     const shown = [...names].slice(0, OWNERS_SHOWN).join(', ');
     return `${shown}${names.size > OWNERS_SHOWN ? ', …' : ''}: ${text}`;
   });
-  return [...notes, ...new Set(rows.flatMap(({ records = [] }) => records))];
 }
 
 export function HsmReplaceButton() {
@@ -51,11 +70,13 @@ export function HsmReplaceButton() {
 function ReplaceDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
   const [name, setName] = useState('');
-  const [report, setReport] = useState<string[]>([]);
+  const [report, setReport] = useState<Report | null>(null);
   const select = name.trim() === '' ? [] : [name.trim()];
   const plan = useQuery(trpc.residentKeys.planReplacement.queryOptions({ select }, { retry: false }));
   const rows = plan.data ?? [];
   const planned = rows.filter(({ outcome }) => outcome === 'planned');
+  const reportedNotes = formatNotes(report?.rows ?? [], t);
+  const planNotes = formatNotes(rows, t).filter((note) => !reportedNotes.includes(note));
 
   const run = async (reason: string): Promise<void> => {
     const owners = [...new Set(planned.map(({ owner }) => owner))];
@@ -77,11 +98,9 @@ function ReplaceDialog({ onClose }: { onClose(): void }) {
       ['replaced', 'retired', 'unneeded'].includes(outcome),
     ).length;
     const summary = t('residentKeys.replace.done', { done, of: rows.length });
-    const notes = [
-      ...formatNotes(results, t),
-      ...(isReleased ? [] : [t('residentKeys.replace.quarantined')]),
-    ];
-    if (done < rows.length || notes.length > 0) return setReport([summary, ...notes]);
+    const isComplete = done === rows.length;
+    if (!isComplete || !isReleased || results.some(({ note }) => note !== ''))
+      return setReport({ summary, isComplete, rows: results, isReleased });
     toast(summary);
     onClose();
   };
@@ -94,14 +113,42 @@ function ReplaceDialog({ onClose }: { onClose(): void }) {
       onClose={onClose}
       onConfirm={run}
     >
+      {report && <ReplacementReport report={report} />}
       <TextField label={t('residentKeys.name')} value={name} onChange={setName} />
       {plan.data && (
         <BodyText>
           {t('residentKeys.ready', { ready: planned.length, skipped: rows.length - planned.length })}
         </BodyText>
       )}
-      <Problems problems={[...new Set([...report, ...formatNotes(rows, t)])]} />
+      {planNotes.map((note) => (
+        <LongText key={note}>{note}</LongText>
+      ))}
       <ErrorNotice error={plan.error} />
     </ReasonDialog>
+  );
+}
+
+function ReplacementReport({ report: { summary, isComplete, rows, isReleased } }: { report: Report }) {
+  const { t } = useTranslation();
+  const failed = rows.filter(({ outcome }) => outcome === 'failed');
+  const others = rows.filter(({ outcome }) => outcome !== 'failed');
+  // The keys of one domain share their records.
+  const records = new Map(rows.flatMap((row) => row.records ?? []).map((record) => [record.name, record]));
+  return (
+    <>
+      <Notice tone={isComplete ? 'good' : 'warn'}>{summary}</Notice>
+      {formatNotes(failed, t).map((note) => (
+        <Notice key={note} tone="bad">
+          {note}
+        </Notice>
+      ))}
+      {!isReleased && <Notice tone="warn">{t('residentKeys.replace.quarantined')}</Notice>}
+      {formatNotes(others, t).map((note) => (
+        <LongText key={note}>{note}</LongText>
+      ))}
+      {[...records.values()].map((record) => (
+        <DkimRecord key={record.name} record={record} />
+      ))}
+    </>
   );
 }

@@ -9,7 +9,7 @@ import { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { DkimState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { actionProps, CopyTextButton, RowButton, SubtleButton } from '#ui/components/buttons.tsx';
+import { actionProps, RowButton, SubtleButton } from '#ui/components/buttons.tsx';
 import { ReasonButton, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatDate } from '#ui/components/format.tsx';
 import { Card, EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx';
@@ -17,9 +17,10 @@ import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { SelectField } from '#ui/components/select-field.tsx';
-import { BodyText, Hint, MonoText, RowTitle, StatusBadge, type Tone } from '#ui/components/text.tsx';
+import { BodyText, Hint, RowTitle, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
+import { DkimRecord } from './dkim-record.tsx';
 
 export function DkimPage() {
   const { t } = useTranslation();
@@ -191,18 +192,13 @@ function DkimKeysItem({ keys, domain, onAction }: DkimKeysItemProps) {
       </Hint>
       <Stack gap="sm" mt="sm">
         {records.map((record) => (
-          <div key={record.name}>
-            <MonoText fw={600}>{record.name} TXT</MonoText>
-            <MonoText>{record.text}</MonoText>
-            <Group gap="sm" mt={4}>
-              <CopyTextButton text={record.text} />
-              {recordState(record.name) && (
-                <StatusBadge tone={recordState(record.name) === 'ours' ? 'good' : 'bad'}>
-                  {t(`dkim.found.${recordState(record.name)}`)}
-                </StatusBadge>
-              )}
-            </Group>
-          </div>
+          <DkimRecord key={record.name} record={record}>
+            {recordState(record.name) && (
+              <StatusBadge tone={recordState(record.name) === 'ours' ? 'good' : 'bad'}>
+                {t(`dkim.found.${recordState(record.name)}`)}
+              </StatusBadge>
+            )}
+          </DkimRecord>
         ))}
       </Stack>
       <Group gap="xs" mt="sm">

@@ -27,6 +27,8 @@ export interface AcceptanceRequest {
 
 export interface AcceptanceResult {
   readonly accepted: AcceptedKeyRisks;
+  /** The number of selected keys that would raise an alert without an acceptance. 0 after a withdrawal. */
+  readonly covered: number;
   /** The number of keys that still raise an alert, or soon will. */
   readonly atRisk: number;
 }
@@ -40,8 +42,12 @@ export async function acceptRisks(
   const accepted = planAcceptance(deps.models, await loadJudgedKeys(deps), request);
   await recordSetting(deps, acceptedKeyRisksSetting, accepted, actor);
   const { keys } = await loadJudgedKeys(deps);
+  const selected = new Set(request.decision === 'withdraw' ? [] : selectKeys(deps.models, request.select));
+  const coveredState = request.decision === 'lost' ? 'loss-accepted' : 'accepted';
   return {
     accepted: deps.models.keyRisks.accepted,
+    covered: keys.filter(({ key, availability }) => selected.has(key) && availability === coveredState)
+      .length,
     atRisk: keys.filter(({ availability }) => ['pending', 'single', 'lost'].includes(availability)).length,
   };
 }

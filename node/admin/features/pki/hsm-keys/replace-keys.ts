@@ -6,6 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Message } from '#domain/kernel/text/message.ts';
 import type { KeyDetails, KeyUsage } from '#domain/pki/keys/key-record.ts';
+import type { DkimRecord } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import {
   errorNote,
@@ -44,8 +45,8 @@ export interface KeyReplacementRow {
   /** In English; may be empty. */
   readonly note: string;
   readonly noteCode?: Message;
-  /** DNS records to publish, as lines of a zone file. */
-  readonly records?: readonly string[];
+  /** DNS records to publish. */
+  readonly records?: readonly DkimRecord[];
 }
 
 export interface ReplacedKeys {

@@ -5,7 +5,7 @@ import { type KeyDetails, keyRecordDecider, keyStream } from '#domain/pki/keys/k
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import { listSmimeKeys } from '#domain/users/user.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
-import type { createDkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
+import type { createDkimService, DkimRecord } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import { keyNote, NO_NOTE, type Note } from '#node/admin/features/pki/certificates/import-notes.ts';
 import { loadOpenPgpProvisioning } from '#node/admin/features/pki/certificates/lazy-openpgp.ts';
 import type { AvailabilityDeps } from '#node/admin/features/pki/key-availability/key-availability.ts';
@@ -31,8 +31,8 @@ export interface StepResult {
   readonly outcome: 'replaced' | 'retired' | 'pending' | 'skipped';
   /** What an operator still has to do or to know. */
   readonly note: Note;
-  /** DNS records to publish, as lines of a zone file. */
-  readonly records?: readonly string[];
+  /** DNS records to publish. */
+  readonly records?: readonly DkimRecord[];
 }
 
 const replaced = (note: Note = NO_NOTE): StepResult => ({ outcome: 'replaced', note });
@@ -122,11 +122,10 @@ async function replaceDkimKeys(
   const { name, records } =
     keySets.find(({ status }) => status === 'new') ??
     (await dkim.create({ domain }, metaForStep(actor, 'create')));
-  const zoneLines = records.map(({ zoneLine }) => zoneLine);
   if (!affected.some(({ status }) => status === 'signing'))
-    return { ...replaced(keyNote('dkimUnused', { domain, name })), records: zoneLines };
+    return { ...replaced(keyNote('dkimUnused', { domain, name })), records };
   if ((await dkim.checkRecords({ domain, name })).some(({ found }) => found !== 'ours'))
-    return { outcome: 'pending', note: keyNote('dkimUnpublished'), records: zoneLines };
+    return { outcome: 'pending', note: keyNote('dkimUnpublished'), records };
   await dkim.activate({ domain, name }, metaForStep(actor, 'activate'));
   return replaced();
 }

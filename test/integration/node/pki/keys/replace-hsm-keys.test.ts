@@ -274,7 +274,10 @@ describe('keys that only one token has', () => {
     for (const _ of [1, 2]) {
       const { isOk, rows } = await run();
       assert.equal(isOk, false);
-      assert.match(rows[0]?.records?.[0] ?? '', /^sealgate3\._domainkey\.example\.org\. 3600 IN TXT/);
+      assert.match(
+        rows[0]?.records?.[0]?.zoneLine ?? '',
+        /^sealgate3\._domainkey\.example\.org\. 3600 IN TXT/,
+      );
       assert.deepEqual(states(), ['signing', 'revoked', 'new']);
     }
     isPublished = true;
