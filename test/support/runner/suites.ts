@@ -126,7 +126,16 @@ export const SUITES: readonly Suite[] = [
   // Leases and elections have deadlines: each cluster gets a core, and nothing else runs meanwhile.
   {
     folder: 'test/cluster/',
-    packages: [...COMMON, 'e2fsprogs', 'etcd-server', 'keepalived', 'libfaketime', 'pebble', 'postfix'],
+    packages: [
+      ...COMMON,
+      'e2fsprogs',
+      'etcd-server',
+      'keepalived',
+      'libfaketime',
+      'opencryptoki',
+      'pebble',
+      'postfix',
+    ],
     concurrency: LIMIT ?? CORES,
     timeoutMinutes: 20,
   },
