@@ -13,7 +13,8 @@ import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { usersToReissue } from '#projections/reissue-work.ts';
 import type { EnrolledUser } from '#projections/users.ts';
-import { isIssuerRevokedSince, issuedAt } from './key-status.ts';
+import { isDueForRevokedIssuer, issuedAt } from './key-status.ts';
+import { findOwnIssuer } from './own-issuer.ts';
 
 interface CertifiedOwnKey {
   readonly certificate: KnownCertificate;
@@ -142,16 +143,11 @@ export function selectCurrentSmimeKeys(
 
 /** Whether one of our CAs issued the certificate and has since been revoked, so that the user needs a new one. */
 export function isIssuerRevoked(
-  { cas, certificates }: ReadModels,
-  { authorityId, facts }: Pick<KnownCertificate, 'authorityId' | 'facts'>,
+  models: ReadModels,
+  certificate: Pick<KnownCertificate, 'authorityId' | 'facts'>,
 ): boolean {
-  if (authorityId === null) return false;
-  for (const { facts: issuer } of cas.listActive()) {
-    if (issuer.authorityId !== authorityId) continue;
-    const issuerCertificate = certificates.get(issuer.sha256);
-    return issuerCertificate !== null && isIssuerRevokedSince(facts, issuerCertificate);
-  }
-  return false;
+  const issuer = findOwnIssuer(models, certificate);
+  return issuer !== null && isDueForRevokedIssuer(certificate, issuer, models.cas.issuing);
 }
 
 /** The keys to record for a user whose certificates have changed, or null if the record is up to date. */

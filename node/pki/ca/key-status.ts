@@ -8,12 +8,13 @@ import {
   certificateDecider,
   certificateStream,
 } from '#domain/pki/certificates/certificate.ts';
+import type { IssuingCas } from '#domain/pki/certificates/issuing.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import type { CertifiedKey, SmimeKeys } from '#domain/users/user.ts';
 import { BACKDATE_MS } from '#node/formats/crypto/x509/certificate-content.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
-import { readCa } from './own-ca.ts';
+import { readCa, readIssuingCas } from './own-ca.ts';
 
 /** A month, so that recipients' cached copies are replaced before they expire. */
 export const RENEW_BEFORE_MS = 30 * DAY_MS;
@@ -25,13 +26,14 @@ export const issuedAt = ({ notBefore }: Pick<CertificateDetails, 'notBefore'>): 
   notBefore + BACKDATE_MS + 999;
 
 /**
- * Whether the issuer was revoked after issuing the certificate, so that recipients reject it. A certificate issued
- * after the revocation does not count, because its replacement would be no better.
+ * Whether a user's certificate must be replaced because its issuer is revoked. One issued after the revocation is kept
+ * for as long as that CA still issues, because its replacement would be no better.
  */
-export const isIssuerRevokedSince = (
-  facts: CertificateDetails,
+export const isDueForRevokedIssuer = (
+  { authorityId, facts }: Pick<RecordedCertificate, 'authorityId' | 'facts'>,
   { revocation }: Pick<RecordedCertificate, 'revocation'>,
-): boolean => revocation !== null && revocation.at > issuedAt(facts);
+  issuing: IssuingCas,
+): boolean => revocation !== null && (authorityId !== issuing.people || revocation.at > issuedAt(facts));
 
 /** Ignores the post-quantum keys. */
 export async function areKeysUsable(
@@ -84,7 +86,8 @@ async function isIssuerRevoked(
   if (!issuer) return false;
   const stream = certificateStream(issuer.facts.sha256);
   const state = await loadState(ledger, certificateDecider, stream);
-  return state.status !== 'absent' && isIssuerRevokedSince(facts, state);
+  if (state.status !== 'revoked') return false;
+  return isDueForRevokedIssuer({ authorityId, facts }, state, (await readIssuingCas({ ledger })).state);
 }
 
 /** Whether a certificate was revoked for key compromise. Such a key must not be certified again. */

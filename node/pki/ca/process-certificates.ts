@@ -26,6 +26,7 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts } from './ca-ports.ts';
 import { createCaSigner, findIssuingCa, issuerUrls, readCa } from './own-ca.ts';
+import { hasRevokedIssuer } from './own-issuer.ts';
 
 const ISSUED_PER_DAY_MAX = 5;
 const POLL_MS = 1_000; // A new gateway offers STARTTLS within a second of its CA being created.
@@ -163,7 +164,7 @@ export interface ServerCertificatesOptions extends CertificateIssuerPorts {
 
 /** Returns a function that stops the renewal. */
 export function startServerCertificates(options: ServerCertificatesOptions): () => void {
-  const { ports, hostname, aliases = [], folders, log, nowMs } = options;
+  const { ports, models, hostname, aliases = [], folders, log, nowMs } = options;
   if (!isHostName(hostname)) {
     log.warn({ hostname }, 'no STARTTLS certificate issued: invalid host name');
     return () => {};
@@ -171,8 +172,9 @@ export function startServerCertificates(options: ServerCertificatesOptions): () 
   const requested = folders.map((folder) => ({
     folder,
     renewBeforeMs: SERVER_RENEW_BEFORE_MS,
-    matches: ([certificate]: readonly { readonly der: Uint8Array }[]) =>
+    matches: ([certificate]: readonly X509Certificate[]) =>
       certificate !== undefined &&
+      !isFromFormerRevokedCa(models, certificate) &&
       [hostname, ...aliases].every(
         (name) => new NodeCertificate(certificate.der).checkHost(name) !== undefined,
       ),
@@ -192,6 +194,14 @@ export function startServerCertificates(options: ServerCertificatesOptions): () 
     },
   }));
   return startCertificateIssuer(options, requested);
+}
+
+/** While a revoked CA still issues, a new certificate would be no better. */
+function isFromFormerRevokedCa(models: ReadModels, { sha256 }: X509Certificate): boolean {
+  const record = models.certificates.get(sha256);
+  return (
+    record !== null && record.authorityId !== models.cas.issuing.servers && hasRevokedIssuer(models, record)
+  );
 }
 
 // This gateway's OCSP responder certificates: one from each of our CAs, all for the same key, because a responder must

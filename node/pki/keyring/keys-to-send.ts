@@ -9,6 +9,7 @@ import type { SignMethod } from '#domain/policy/facts.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { isIssuerRevoked } from '#node/pki/ca/certified-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { getKnownIssuerChain } from './issuer-chain.ts';
 import { ensureSigningKeys, type SigningPorts } from './signing-keys.ts';
@@ -74,7 +75,7 @@ function collectDomainKeys({ models, nowMs }: SigningPorts, domain: string): Key
     const certificate = models.certificates.get(id);
     const isValid =
       certificate?.facts.keyId && certificate.status === 'known' && certificate.facts.notAfter > nowMs();
-    return isValid ? [fromBase64Url(certificate.facts.der)] : [];
+    return isValid && !isIssuerRevoked(models, certificate) ? [fromBase64Url(certificate.facts.der)] : [];
   });
   const openPgp = ids.flatMap((id) => {
     const key = models.ownKeys.findByFingerprint(id);

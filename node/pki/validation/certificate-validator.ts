@@ -19,6 +19,7 @@ import { certificateAddresses, certificateDomains } from '#node/formats/crypto/x
 import { type CertificatePath, findPath, findPaths } from '#node/formats/crypto/x509/path-builder.ts';
 import { allowsUsage, type PathUsage } from '#node/formats/crypto/x509/path-validation.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import { findOwnIssuer } from '#node/pki/ca/own-issuer.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import { type CertificateStatus, ISSUER_UNAVAILABLE } from '#node/pki/revocation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
@@ -130,6 +131,9 @@ export function createCertificateValidator(
       record && resolveCertificateForOrganisation(models, record, null),
       request.provenAtMs,
     );
+    // Our own certificates are trusted without a path, which would have shown this.
+    const issuer = record && findOwnIssuer(models, record);
+    if (getRecordedVerdict(issuer, request.provenAtMs) === 'revoked') return noPathVerdict('revoked');
     let recorded = result;
     if (result === 'trusted' && request.allowedAnchors !== undefined) recorded = 'by-path';
     else if (result === 'by-path' && isExplicitlyTrusted) recorded = 'trusted';
@@ -332,7 +336,8 @@ export function createCertificateValidator(
       const { problem, isRevocationUnchecked, issuerProblem } = result;
       // With no problem reported, a revocation must postdate the signature. The issuer may not know of one recorded
       // here.
-      const recordedAtMs = problem === null ? findRecord(leaf)?.revocation?.at : null;
+      const record = problem === null ? findRecord(leaf) : null;
+      const recordedAtMs = record && (record.revocation ?? findOwnIssuer(models, record)?.revocation)?.at;
       const revokedLaterAtMs = result.revokedLaterAtMs ?? recordedAtMs ?? null;
       const identity = {
         name: formatDn(leaf.subject),

@@ -8,6 +8,7 @@ import { encodeCertificatesOnly } from '#node/formats/crypto/cms/certificates-on
 import { armourKeys } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { createZip, type NamedFile } from '#node/formats/zip/zip-file.ts';
+import { hasRevokedIssuer } from '#node/pki/ca/own-issuer.ts';
 import { getKnownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { certificateKind } from './certificate-rows.ts';
@@ -41,6 +42,7 @@ export async function exportMany(
     if (
       certificateKind(stored) !== kind ||
       status === 'revoked' ||
+      hasRevokedIssuer(models, stored) ||
       trust === 'distrusted' ||
       facts.notAfter < nowMs
     )

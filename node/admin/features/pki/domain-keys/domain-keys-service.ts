@@ -9,7 +9,7 @@ import { parseDomainInput } from '#node/admin/features/users/users/parse-address
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { findAssignedKeys } from '#node/pki/ca/certified-keys.ts';
+import { findAssignedKeys, isIssuerRevoked } from '#node/pki/ca/certified-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 export interface SharedKey {
@@ -21,7 +21,7 @@ export interface SharedKey {
 }
 
 export interface DomainKeyList {
-  /** The OpenPGP key that certifies users' keys; null if none has been needed yet. */
+  /** The OpenPGP key that certifies users' keys; null if none is in use. */
   readonly company: SharedKey | null;
   readonly domains: readonly {
     readonly domain: string;
@@ -47,7 +47,8 @@ export function domainKeysService(deps: ServiceDeps & { readonly ca: Certificate
         domains.push({ domain, keys, ...(assigned.length > 0 && { assigned }) });
       }
       return {
-        company: companyKey && toOpenPgpKey(companyKey.facts.fingerprint ?? '', null),
+        company:
+          companyKey?.status === 'active' ? toOpenPgpKey(companyKey.facts.fingerprint ?? '', null) : null,
         domains: domains.sort((a, b) => (a.domain < b.domain ? -1 : 1)),
       };
     },
@@ -83,12 +84,13 @@ const toOpenPgpKey = (fingerprint: string, endsAtMs: number | null): SharedKey =
   endsAtMs,
 });
 
-function listCurrentKeys({ users, certificates }: ReadModels, domain: string): SharedKey[] {
+function listCurrentKeys(models: ReadModels, domain: string): SharedKey[] {
+  const { users, certificates } = models;
   const domainUser = users.findEnrolled(domainKeysAddress(domain));
   const ids = new Set([domainUser?.smime?.signature.certificate, domainUser?.smime?.encryption.certificate]);
   const smime = [...ids].flatMap((id): SharedKey[] => {
     const certificate = id === undefined ? null : certificates.get(id);
-    return certificate
+    return certificate?.status === 'known' && !isIssuerRevoked(models, certificate)
       ? [{ id: `smime/${id}`, technology: 'smime', endsAtMs: certificate.facts.notAfter }]
       : [];
   });

@@ -1,5 +1,6 @@
 /** Gives an HSM key a successor, by the same means as the commands for each kind of key. Nothing is erased. */
 
+import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import { listIssuersForAddress } from '#domain/pki/certificates/external-issuers.ts';
 import { type KeyDetails, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
@@ -10,7 +11,7 @@ import { keyNote, NO_NOTE, type Note } from '#node/admin/features/pki/certificat
 import { loadOpenPgpProvisioning } from '#node/admin/features/pki/certificates/lazy-openpgp.ts';
 import type { AvailabilityDeps } from '#node/admin/features/pki/key-availability/key-availability.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { perform, refusal } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, perform, refusal } from '#node/admin/server/api/service-deps.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
@@ -82,10 +83,29 @@ async function replaceRootCa(deps: StepDeps, actor: Actor): Promise<StepResult> 
   const oldCas = [...models.cas.listActive()].flatMap(({ facts }) => (facts.purpose ? facts.sha256 : []));
   const userCount = [...models.users.listEnrolledUsers()].filter(({ smime }) => smime !== null).length;
   const about = { scope: '*', people: String(userCount) };
+  const hasCompanyKey = models.ownKeys.companyKey()?.status === 'active';
   await withApproval(deps, { kind: 'reissue-certificates', about, boundInput: { oldCas } }, actor, () =>
-    replaceRoot(deps, toCaSettings(settings), async () => oldCas, actor),
+    replaceRoot(
+      deps,
+      toCaSettings(settings),
+      async () => [...oldCas, ...(await listIssuedByRoot(deps))],
+      actor,
+    ),
   );
+  if (hasCompanyKey) {
+    // It was retired with the root, and partners need both successors now.
+    const { getCompanyCertifier } = await import('#node/pki/ca/company-key.ts');
+    await getCompanyCertifier(deps, metaForStep(actor, 'successor'));
+  }
   return replaced(keyNote('newRoot'));
+}
+
+/** The certificates that the root has issued directly, which no revoked CA takes out of use. */
+async function listIssuedByRoot(deps: StepDeps): Promise<string[]> {
+  await awaitReadModels(deps);
+  return [...deps.models.certificates.all()]
+    .filter(({ authorityId, facts }) => authorityId === ROOT_CA_ID && !facts.usages.includes('ca'))
+    .map(({ facts }) => facts.sha256);
 }
 
 async function replaceIssuingCa(

@@ -1,12 +1,14 @@
 /** `sealgate hsm replace-keys` with a real log, `keys` process and token (SoftHSM), on the first gateway of a pair. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, beforeEach, describe, it } from 'node:test';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
+import { ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { type KeyStoragePolicy, keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
@@ -15,6 +17,7 @@ import { replaceKeysCommand } from '#node/admin/cli/commands/hsm-replace-keys.ts
 import { createDkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { createKeys } from '#node/admin/features/pki/certificates/create-keys.ts';
+import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
 import {
   type KeyReplacementRow,
   keyReplacementService,
@@ -24,10 +27,15 @@ import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { startServerCertificates } from '#node/pki/ca/process-certificates.ts';
+import { renewUserCertificates } from '#node/pki/ca/renewal.ts';
 import { replaceRoot } from '#node/pki/ca/replace-root.ts';
 import { findProofCaChain } from '#node/pki/delivery-proofs/issue-proof.ts';
+import { collectKeysToSend } from '#node/pki/keyring/keys-to-send.ts';
 import { listDecryptionCertificates, listDecryptionOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import { KEY_NOT_IN_HSM_MESSAGE } from '#node/pki/keys/keys-error.ts';
+import { watchCertificate } from '#node/pki/tls/certificate-folder.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 import { root as createRoot, pem } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import { meta, SETTINGS } from '#test/support/node/pki/ca/scratch-gateway.ts';
@@ -383,5 +391,100 @@ describe('lost keys', () => {
     ]);
     assert.equal(isOk, true);
     assert.equal(issuerOf(smimeOf(ANNA).signature), 'people-3');
+  });
+});
+
+describe('a new root', () => {
+  /** Replaces the root with one in the token, and loses that. */
+  async function loseRootAfter(prepare: () => Promise<unknown>): Promise<void> {
+    await choose({ ...NONE, authorities: true });
+    await replaceRoot(parts, SETTINGS, async () => [], by());
+    await choose(NONE);
+    await prepare();
+    await loseToken();
+  }
+  const replace = async () =>
+    assert.deepEqual(outcomes((await run([ROOT_CA_ID])).rows), ['internal replaced']);
+  const createSmime = (address: string) => createKeys(parts, { address, technology: 'smime' }, by());
+
+  it("renews the servers' certificates at once", async (t) => {
+    const folder = join(parts.layout.root, 'tls');
+    const issuers: string[] = [];
+    const awaitCertificates = (count: number) =>
+      until(
+        () => issuers.length >= count,
+        20_000,
+        () => `only from ${issuers.join()}`,
+      );
+    await loseRootAfter(async () => {
+      const options = { ...parts, ports: parts, node, hostname: 'mx.example.org', folders: [folder] };
+      t.after(startServerCertificates(options));
+      t.after(
+        watchCertificate(folder, parts.log, ({ cert }) => {
+          issuers.push(/Servers \d+/.exec(new X509Certificate(cert).issuer)?.[0] ?? '');
+        }),
+      );
+      await awaitCertificates(1);
+    });
+    await replace();
+    await awaitCertificates(2);
+    assert.deepEqual(issuers, ['Servers 2', 'Servers 3']);
+  });
+
+  it('ends the use of the old certificates, whose keys go on decrypting', async () => {
+    await loseRootAfter(async () => {
+      await createSmime(ANNA);
+      await createSmime(DOMAIN);
+    });
+    const { models, validator } = parts;
+    const old = smimeOf(ANNA);
+    const oldOfDomain = smimeOf(domainKeysAddress(DOMAIN));
+    const toDer = ({ certificate }: { certificate: string }) =>
+      fromBase64Url(models.certificates.get(certificate)!.facts.der);
+    stage.advance(-60_000); // As if they were issued while the new CAs' keys were being generated.
+    await replace();
+    stage.advance(60_000);
+
+    const certificates = certificatesService(parts);
+    const { usable, problems } = await certificates.get(`smime/${old.signature.certificate}`);
+    assert.deepEqual({ usable, problems }, { usable: false, problems: ['revoked'] });
+    const signer = { certificate: toDer(old.signature), extraCertificates: [], atMs: Date.now() };
+    assert.equal((await validator.validateSigner(signer)).problem, 'revoked');
+    assert.equal(selectCurrentSmimeKeys(models, ANNA, Date.now(), 0), null);
+    await assert.rejects(certificates.exportMany({ search: ANNA, kind: 'own' }), { code: 'unknown' });
+    assert.deepEqual((await domainKeysService(parts).list()).domains, [{ domain: DOMAIN, keys: [] }]);
+
+    const provision = async (address: string) => void (await createSmime(address));
+    const sent = await collectKeysToSend({ ...parts, provision }, ANNA, ['smime']);
+    assert.equal(issuerOf(smimeOf(ANNA).signature), 'people-3');
+    assert.ok(!sent.certificates.some((der) => Buffer.compare(der, toDer(oldOfDomain.encryption)) === 0));
+    assert.equal(await renewUserCertificates(parts, parts.ca, models, by(), assert.fail), 1);
+    await awaitReadModels(parts);
+    assert.equal(issuerOf(smimeOf(domainKeysAddress(DOMAIN)).signature), 'people-3');
+    assert.ok(listDecryptionCertificates(models, ANNA).some(({ keyId }) => keyId === old.encryption.keyId));
+  });
+
+  it('revokes the certificates that the old root issued directly', async () => {
+    await loseRootAfter(async () => {
+      const command = { type: 'SetIssuingCa', purpose: 'people', authorityId: ROOT_CA_ID } as const;
+      await perform(parts, issuingDecider, ISSUING_STREAM, command, by());
+      await createSmime(ANNA);
+    });
+    const old = smimeOf(ANNA).signature;
+    assert.equal(issuerOf(old), ROOT_CA_ID);
+    await replace();
+    assert.equal(parts.models.certificates.get(old.certificate)?.status, 'revoked');
+  });
+
+  it('comes with the new company key, and a retired one is never listed', async () => {
+    const listCompanyKey = async () => (await domainKeysService(parts).list()).company?.id;
+    await loseRootAfter(() => createKeys(parts, { address: ANNA, technology: 'openpgp' }, by()));
+    const old = (await listCompanyKey()) ?? assert.fail();
+    await replace();
+    assert.notEqual((await listCompanyKey()) ?? assert.fail('no successor'), old);
+
+    await replaceRoot(parts, SETTINGS, async () => [], by()); // As the setup wizard does.
+    await awaitReadModels(parts);
+    assert.equal(await listCompanyKey(), undefined);
   });
 });
