@@ -18,7 +18,8 @@ let authorities: ReturnType<typeof authoritiesService>;
 before(async () => {
   stage = await realParts();
   certificates = certificatesService(stage.parts);
-  authorities = authoritiesService(stage.parts as never); // Four-eyes approval is not required here, and has its own dependencies.
+  const cluster = { view: async () => ({ members: [] }) };
+  authorities = authoritiesService({ ...stage.parts, cluster } as never); // Four-eyes approval is not required here, and has its own dependencies.
   await stage.parts.ca.ensure({ ...stage.by('cli'), reason: '' });
 });
 after(() => stage?.stop());

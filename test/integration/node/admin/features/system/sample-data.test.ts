@@ -58,7 +58,8 @@ it('removes sample users, keys and CAs, and keeps what an operator added or real
     models.partnerKeys.listByAddress(DEMO_PARTNER_PGP).map(({ importedBy }) => importedBy),
     ['operator/olga'],
   );
-  const authorities = await authoritiesService({ ...parts, queryGateways: async () => [] }).list();
+  const cluster = { view: async () => ({ members: [] }) } as never;
+  const authorities = await authoritiesService({ ...parts, cluster, queryGateways: async () => [] }).list();
   assert.deepEqual(
     authorities.map(({ name, revoked }) => [name.startsWith('Acme Mail CA'), revoked]),
     Array(3).fill([true, false]),
