@@ -318,6 +318,8 @@ export interface ClusterKeyPort {
   refreshSecrets(request: { keyVersion: number }): Promise<void>;
   /** Why this gateway cannot move the cluster key to where the log says it belongs. Empty if there is no problem. */
   masterKeyProblem(request: Record<never, never>): Promise<string>;
+  /** Whether this gateway's token responds, but does not have the cluster key that it should. */
+  lacksClusterKey(request: Record<never, never>): Promise<boolean>;
   /** The progress of a rotation running on this gateway, or null if there is none. */
   rotationProgress(request: Record<never, never>): Promise<{ done: number; of: number } | null>;
 }
@@ -454,6 +456,7 @@ export const KEYS_METHODS: Methods<KeysPort> = {
   rotateClusterKey: true,
   refreshSecrets: true,
   masterKeyProblem: true,
+  lacksClusterKey: true,
   rotationProgress: true,
   generatePdfPassword: true,
   sealPhoneNumber: true,

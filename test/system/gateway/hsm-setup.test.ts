@@ -10,6 +10,7 @@ import { after, before, describe, it } from 'node:test';
 import { parse } from 'yaml';
 import { cli, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { cliWithPin } from '#test/support/node/pki/hsm/cli-with-pin.ts';
 import { type SoftHsm, type SoftToken, softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 
@@ -77,5 +78,18 @@ describe('hsm setup', () => {
     const before = fingerprintIn(await hsm('status'));
     assert.equal(fingerprintIn(await succeeds(setUp(token.pin, '--token', 'second'))), before);
     assert.match((await hsm('move-in', '--reason', 'test')).out, /^the cluster key is stored in the HSMs$/m);
+  });
+
+  it('warns of a token that lacks the cluster key, and so does the status until the key is back', async () => {
+    const status = async () => (await cli(gateway.settingsFile, 'status')).out;
+    const isAlerted = async () => /The HSM does not have the cluster key/.test(await status());
+    assert.equal(await isAlerted(), false);
+    assert.match(
+      (await setUp(token.pin, '--token', 'first')).out,
+      /not the token that the gateway used before/,
+    );
+    await until(isAlerted, 30_000, gateway.output);
+    await succeeds(setUp(token.pin, '--token', 'second'));
+    await until(async () => !(await isAlerted()), 30_000, gateway.output);
   });
 });

@@ -24,7 +24,14 @@ import { failOn } from '../core/errors.ts';
 import { runAsFolderOwner } from '../core/guard-root.ts';
 import { confirm, promptSecret } from '../core/prompt.ts';
 import { reloadSettings } from './config-reload.ts';
-import { asTokenOwner, awaitMemberTokens, findToken, type HsmSettings, withHsm } from './hsm-access.ts';
+import {
+  asTokenOwner,
+  awaitMemberTokens,
+  findToken,
+  type HsmSettings,
+  readMemberTokens,
+  withHsm,
+} from './hsm-access.ts';
 import { describeMissingMechanisms, formatHsmStatus, formatWrappingKey } from './hsm-output.ts';
 
 const PIN_FILE = 'hsm-pin';
@@ -50,6 +57,8 @@ export async function setUpHsm(
   const tested = await asTokenOwner(settings, token, () => testToken(token, pin));
   const sha256 = keyFingerprint(tested.wrappingKey);
 
+  const isOtherToken = await hasPublishedOtherToken(context, tested.wrappingKey);
+
   await failOn([HsmUnitError, SettingsError], () => {
     if (source.file === undefined) configureHsmUnit(token, pin);
     else writePinFile(source.file, pin, layout.root);
@@ -73,6 +82,8 @@ export async function setUpHsm(
   print(
     { ...status, sha256 },
     formatHsmStatus(status, { token: token.token, pin: source }),
+    isOtherToken &&
+      '!  This is not the token that the gateway used before. For the keys that it lacks, see: sealgate status',
     isReady
       ? formatWrappingKey(sha256)
       : 'The token works for you, but not for the gateway. Grant its user what the library needs (docs/reference/hsm.md#library-permissions), and repeat this command.',
@@ -97,6 +108,14 @@ async function confirmOtherToken({ hsm }: Settings, { token, serial }: FoundToke
     `Warning: this gateway uses the token ${hsm.token}. It loses access to the keys in that token.`,
   );
   return confirm('Continue?');
+}
+
+/** A token that was initialised again keeps its label, and may keep its serial number. */
+async function hasPublishedOtherToken(context: CommandContext, wrappingKey: Uint8Array): Promise<boolean> {
+  if (!createSupervisorClient(context.layout).isAvailable()) return false;
+  const members = await readMemberTokens(context).catch(nullIfFailed);
+  const published = members?.find(({ isSelf }) => isSelf)?.token;
+  return published !== undefined && published.wrappingKey !== toBase64Url(wrappingKey);
 }
 
 /** Not in the data directory, so that a copy of it does not contain the PIN. */

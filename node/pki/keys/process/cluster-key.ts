@@ -136,6 +136,11 @@ export class ClusterKey {
     return true;
   }
 
+  /** Makes the next `importIntoToken` check the token, even if the keys have not changed. */
+  forgetImport(): void {
+    this.#lastImportedBox = null;
+  }
+
   /**
    * Distributes these keys, wrapping key first, to the gateways. Idempotent. Writes nothing if the token refuses to
    * wrap for any of them, for example one it does not trust yet.

@@ -34,6 +34,8 @@ import { type ClusterKey, clusterKeyName, purgeReplacedValues } from './cluster-
 import type { KeyRotator } from './key-rotator.ts';
 
 const POLL_MS = 2000;
+/** A token can be initialised again, or restored from a copy, while the gateway runs. */
+const RECHECK_MS = 30_000;
 const MARKER_BYTES = 16; // The marker is random because the vault rejects a value that was erased before.
 const JOB = 'key-replacement'; // The same lock as for the rotation after a gateway is removed.
 
@@ -67,6 +69,7 @@ export class MasterKeyJob {
   /** The number of completed moves that this process has applied. */
   #movesApplied = 0;
   #problem = '';
+  #checkedAtMs = performance.now();
 
   constructor(ports: MasterKeyJobPorts) {
     this.#ports = ports;
@@ -88,8 +91,10 @@ export class MasterKeyJob {
 
   async poll(): Promise<void> {
     try {
+      if (performance.now() >= this.#checkedAtMs + RECHECK_MS) await this.#recheckToken();
       const state = await this.#ports.token.publish();
       if (state.home === 'token' || state.move) await this.#importOrRequestKey();
+      else this.#ports.token.setHasClusterKey(true);
       if (state.move) await this.#move(state, state.move);
       else if (state.moveCount > this.#movesApplied) await this.#applyMove(state);
       if (!state.move && state.home === 'token') await this.#distribute(state);
@@ -98,6 +103,13 @@ export class MasterKeyJob {
       if (typeof (error as { code?: unknown }).code !== 'string') throw error;
       if (!this.#closed) this.#report((error as Error).message);
     }
+  }
+
+  /** Makes the next poll look at the token again. */
+  async #recheckToken(): Promise<void> {
+    this.#checkedAtMs = performance.now();
+    this.#ports.clusterKey.forgetImport();
+    await this.#ports.token.forgetIfReplaced();
   }
 
   /** Logs each problem only once. */
@@ -201,7 +213,7 @@ type TokenFacts = Omit<GatewayToken, 'node' | 'trusts'>;
 
 export class OwnToken {
   readonly #ports: OwnTokenPorts;
-  /** Read once, from the first token that responds. The token can only change with a restart. */
+  /** Read once for each token. */
   #tokenFacts: TokenFacts | null = null;
   #lacksClusterKey = false;
 
@@ -215,6 +227,16 @@ export class OwnToken {
    */
   setHasClusterKey(hasKey: boolean): void {
     this.#lacksClusterKey = !hasKey;
+  }
+
+  get lacksClusterKey(): boolean {
+    return this.#lacksClusterKey;
+  }
+
+  /** A token that does not respond has not been replaced. */
+  async forgetIfReplaced(): Promise<void> {
+    const wrappingKey = await this.#ports.hsm.wrappingKey({}).catch(() => null);
+    if (wrappingKey && toBase64Url(wrappingKey) !== this.#tokenFacts?.wrappingKey) this.#tokenFacts = null;
   }
 
   /** Returns the resulting state. Rejects with errors from the log or the HSM. */

@@ -78,6 +78,7 @@ export interface KeysDeps {
   /** Loads a new series of the cluster secrets and publishes its public keys. */
   loadSecrets(keyVersion: number): Promise<void>;
   masterKeyProblem(): string;
+  lacksClusterKey(): boolean;
   readonly nodeKey: KeyObject;
   readonly vault: VaultPort;
   readonly vaultKeys: VaultKeys;
@@ -243,6 +244,7 @@ export function createKeysService(deps: KeysDeps): KeysPort {
     rotateClusterKey: async (request) => ({ wrapped: await keyRotator.run({ ...request, moveTo: null }) }),
     refreshSecrets: ({ keyVersion }) => deps.loadSecrets(keyVersion),
     masterKeyProblem: async () => deps.masterKeyProblem(),
+    lacksClusterKey: async () => deps.lacksClusterKey(),
     rotationProgress: async () => keyRotator.progress,
     generatePdfPassword: ({ form, bits, subject, eventRef }) =>
       passwords.generate(form, bits, subject, eventRef),

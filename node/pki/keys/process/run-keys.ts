@@ -110,6 +110,7 @@ export async function runKeys(
     statusKey,
     loadSecrets,
     masterKeyProblem: () => masterKeyJob?.problem ?? '',
+    lacksClusterKey: () => ownToken?.lacksClusterKey ?? false,
     nodeKey,
     vault,
     vaultKeys,

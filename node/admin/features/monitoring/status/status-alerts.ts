@@ -40,7 +40,10 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
       raise(getMailFlowRole(name) === 'auxiliary' ? 'amber' : 'red', 'process-down', { name, detail });
     } else if (state === 'starting') raise('amber', 'process-starting', { name });
   }
-  if (status.hsm !== null && status.hsm !== 'ready') raise('red', 'hsm-not-ready', { state: status.hsm });
+  if (status.hsm === 'no-cluster-key')
+    raise('red', 'hsm-not-ready', { state: status.hsm, context: 'clusterKey' });
+  else if (status.hsm !== null && status.hsm !== 'ready')
+    raise('red', 'hsm-not-ready', { state: status.hsm });
   for (const { place, problem } of status.ignoredSettings)
     raise('amber', 'setting-ignored', { place, problem });
   const { log, spool, queue, cluster } = status;

@@ -66,6 +66,14 @@ export function statusService(
   );
   const supervisor = createSupervisorClient(layout);
 
+  /** A token that works is still not ready if it lacks the cluster key. */
+  async function readHsmState(processes: GatewayStatus['processes']): Promise<GatewayStatus['hsm']> {
+    const state = await hsm.state({}).catch(() => null);
+    const hasKeys = processes.some((entry) => entry.name === 'keys' && entry.state === 'ready');
+    if (state !== 'ready' || !hasKeys) return state;
+    return (await deps.keys.lacksClusterKey({}).catch(() => false)) ? 'no-cluster-key' : state;
+  }
+
   async function isExpectedToBeDown(name: ProcessName): Promise<boolean> {
     if (isStarting(readDowntimes(layout) ?? [], name, Date.now())) return true;
     const progress = await withTimeout(supervisor.progress(), SUPERVISOR_TIMEOUT_MS);
@@ -97,7 +105,7 @@ export function statusService(
         tryOut: settings.tryOut,
         ignoredSettings: [...listIgnoredSettings(settings), ...findUnboundListeners(deps), ...invalidFiles()],
         processes,
-        hsm: settings.hsm ? await hsm.state({}).catch(() => null) : null,
+        hsm: settings.hsm ? await readHsmState(processes) : null,
         log: hasLedger ? await readLogStatus() : null,
         spool: {
           waiting: countFiles(layout.spoolReady, '.sgf'),

@@ -34,7 +34,7 @@ export interface GatewayStatus {
   readonly ignoredSettings: readonly IgnoredSetting[];
   readonly processes: readonly ProcessStatus[];
   /** Null if there is no HSM or its process does not respond; the process list shows which. */
-  readonly hsm: HsmState | null;
+  readonly hsm: HsmState | 'no-cluster-key' | null;
   readonly log: {
     readonly mode: 'single' | 'voter' | 'client';
     /** Position and hash (hex) of the newest event. */

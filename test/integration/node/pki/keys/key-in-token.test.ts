@@ -414,6 +414,11 @@ describe('gateways with a token each', () => {
     await second.restart({ ...tokenOf('gateway-2'), hsm: made.of.replaced.hsm });
     const signed = () => second.keys.sign({ keyId: 'shared', scheme, tbs });
     await assert.rejects(signed, { code: 'unavailable' });
+    await until(
+      () => second.keys.lacksClusterKey({}),
+      WAIT_MS,
+      () => second.logged.join(''),
+    );
     made.of['gateway-1'].trust(await made.of.replaced.hsm.wrappingKey({}));
     await until(
       () =>
@@ -421,6 +426,11 @@ describe('gateways with a token each', () => {
           () => true,
           () => false,
         ),
+      WAIT_MS,
+      () => second.logged.join(''),
+    );
+    await until(
+      async () => !(await second.keys.lacksClusterKey({})),
       WAIT_MS,
       () => second.logged.join(''),
     );

@@ -42,6 +42,19 @@ after(async () => {
 
 const publishToken = (ledger: MemoryLedger) => new OwnToken({ node, ledger, hsm }).publish();
 
+describe('a token that is initialised again while the gateway runs', () => {
+  it('is published anew', async (t) => {
+    const token = new OwnToken({ node, ledger: memoryLedger(), hsm });
+    const publishedKey = async () => (await token.publish()).tokens[0].wrappingKey;
+    const before = await publishedKey();
+    await token.forgetIfReplaced();
+    assert.equal(await publishedKey(), before);
+    t.mock.method(hsm, 'wrappingKey', async () => Buffer.from('new'));
+    await token.forgetIfReplaced();
+    assert.equal(await publishedKey(), 'bmV3');
+  });
+});
+
 describe('a token that cannot restrict the wrapping of private keys', () => {
   const FAULTS = [
     ['ignores', 'CKA_WRAP_WITH_TRUSTED', /ignores CKA_WRAP_WITH_TRUSTED/],
