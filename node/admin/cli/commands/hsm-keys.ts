@@ -74,7 +74,7 @@ export const findKeysCommand = command({
 
 export const acceptCommand = command({
   summary: 'Accept that keys exist in the HSM of one gateway only',
-  details: `This ends their alert, and lets the drill pass. KEYS is a kind (${HSM_KEY_KINDS.join(', ')}), imported, all, an address, the ID of a CA or the ID of a key. A kind, or all, covers the present and future keys that cannot be wrapped.`,
+  details: `This ends their alert, and lets the drill pass. KEYS is a kind (${HSM_KEY_KINDS.join(', ')}), imported, replaced, all, an address, the ID of a CA or the ID of a key. A kind, or all, covers the present and future keys that cannot be wrapped, except the root key.`,
   args: { select: variadicArg('KEYS') },
   options: {
     lost: flag('Accept instead that these keys, which must have been replaced, are lost for good'),

@@ -48,8 +48,9 @@ export const newKeysCommand = command({
     print(
       choice,
       formatKeyKinds(choice),
-      'Existing keys stay where they are. To move them: sealgate hsm import',
       advise(choice),
+      'Existing keys stay where they are. To move them: sealgate hsm import',
+      choice.replicate && 'To replace those that cannot leave their token: sealgate hsm replace-keys',
     );
   },
 });
@@ -57,8 +58,8 @@ export const newKeysCommand = command({
 function advise({ replicate, ...kinds }: KeyStoragePolicy): Lines {
   if (replicate)
     return [
-      'They are copied to the tokens that the security officer trusts: sealgate hsm trust',
-      "Root on a trusted token's gateway can extract them as they arrive.",
+      'New keys are copied to the tokens that the security officer trusts: sealgate hsm trust',
+      'Trust a token only if you trust root on its gateway, who could extract the keys that it receives.',
     ];
   return [
     Object.values(kinds).some(Boolean) &&

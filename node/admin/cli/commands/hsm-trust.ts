@@ -108,6 +108,8 @@ async function trustMembers(context: CommandContext): Promise<boolean> {
     gateway: item.name,
     sha256: keyFingerprint(wrappingKeyOf(item)),
   }));
+  const self = members.find(({ isSelf }) => isSelf)?.node ?? '';
+  const awaiting = candidates.filter(({ token }) => !token.trusts.includes(self));
   let wrappingLimit: string | null = null;
   if (candidates.length > 0) {
     const comparison = [
@@ -126,7 +128,10 @@ async function trustMembers(context: CommandContext): Promise<boolean> {
     trusted.map(({ gateway }) => `The token trusts that of ${gateway}.`),
     formatWrappingLimit(wrappingLimit),
     problems.map((problem) => `!  ${problem}`),
-    trusted.length + problems.length === 0 &&
+    awaiting.map(({ name }) => `Now run sealgate hsm trust on ${name}.`),
+    members.length === 1 && 'This gateway is the only one of its cluster, so no trust is needed yet.',
+    members.length > 1 &&
+      trusted.length + problems.length === 0 &&
       'No other gateway has a token of its own, so no trust is needed.',
   );
   return problems.length === 0;

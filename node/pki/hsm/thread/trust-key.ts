@@ -109,7 +109,11 @@ function asSecurityOfficer<T>(
     const isPinError = [pkcs11.CKR_PIN_INCORRECT, pkcs11.CKR_PIN_LOCKED, pkcs11.CKR_PIN_LEN_RANGE].includes(
       rv,
     );
-    const target = isPinError ? 'the security officer PIN' : 'the operation';
-    throw new HsmError('unavailable', `the token rejected ${target}: ${(error as Error).message}`);
+    const { message } = error as Error;
+    if (!isPinError) throw new HsmError('unavailable', `the token rejected the operation: ${message}`);
+    throw new HsmError(
+      'unavailable',
+      `the token rejected the security officer PIN (${message}). A few failures can lock or erase it.`,
+    );
   }
 }

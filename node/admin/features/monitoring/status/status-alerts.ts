@@ -12,7 +12,7 @@ import { READER_NOT_STARTED } from '#node/formats/inspection/port.ts';
 import { getMailFlowRole } from '#node/host/supervisor/process-table.ts';
 import { SCAN_PENDING } from '#node/platform/fetch/scanners/port.ts';
 import { conditionAlert, memberAlerts, offlineAlerts } from './cluster-alerts.ts';
-import { hsmKeyAlert } from './hsm-key-alerts.ts';
+import { hsmKeyAlerts } from './hsm-key-alerts.ts';
 import type { GatewayStatus } from './status-types.ts';
 import { webmailAlerts } from './webmail-health.ts';
 
@@ -73,8 +73,7 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
   if (spool.undecided > 0) raise('amber', 'mails-held', { count: spool.undecided });
   if (status.undecidedKeys.count > 0) raise('amber', 'keys-undecided', status.undecidedKeys);
   // A removed gateway does not learn where the cluster's keys are now.
-  const keyRisks = cluster?.condition === 'superseded' ? [] : (status.hsmKeys?.risks ?? []);
-  alerts.push(...keyRisks.map(hsmKeyAlert));
+  if (status.hsmKeys && cluster?.condition !== 'superseded') alerts.push(...hsmKeyAlerts(status.hsmKeys));
   if (status.cloudDoubt) {
     const { server, problem } = status.cloudDoubt;
     raise('amber', 'cloud-not-proven', { server, problem });

@@ -18,8 +18,10 @@ import { ownerName } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { selectKeys } from './import-keys.ts';
 
+const REPLACED = 'replaced';
+
 export interface AcceptanceRequest {
-  /** The terms of `hsm import`. */
+  /** The terms of `hsm import`, or `replaced` for the keys at risk that only old mail and CRLs need. */
   readonly select: readonly string[];
   /** `single`: the keys may exist on one gateway only. `lost`: they are lost for good. `withdraw`: neither. */
   readonly decision: 'single' | 'lost' | 'withdraw';
@@ -61,8 +63,17 @@ export function planAcceptance(
   const terms = select.map((term) => term.toLowerCase());
   const kinds = HSM_KEY_KINDS.filter((kind) => terms.includes(kind) || terms.includes('all'));
   const findKeys = (someTerms: readonly string[]): JudgedKey[] => {
-    const selected = new Set(selectKeys(models, someTerms));
-    return judged.keys.filter(({ key }) => selected.has(key));
+    const selected = new Set(
+      selectKeys(
+        models,
+        someTerms.filter((term) => term !== REPLACED),
+      ),
+    );
+    const isReplaced = ({ key, availability }: JudgedKey): boolean =>
+      availability !== 'available' && !key.facts.wrappable && judged.useOf(key) === 'old';
+    return judged.keys.filter(
+      (item) => selected.has(item.key) || (someTerms.includes(REPLACED) && isReplaced(item)),
+    );
   };
   const current = models.keyRisks.accepted;
   // The IDs of erased keys and of superseded records drop out.

@@ -15,6 +15,8 @@ import { awaitReadModels, perform, refusal } from '#node/admin/server/api/servic
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { readCaNames } from '#node/pki/ca/example-names.ts';
+import { readCa } from '#node/pki/ca/own-ca.ts';
 import { replaceRoot } from '#node/pki/ca/replace-root.ts';
 import { errorCode, metaForStep } from '#node/storage/ledger/execute.ts';
 import { ownerName } from '#projections/own-keys.ts';
@@ -84,13 +86,12 @@ async function replaceRootCa(deps: StepDeps, actor: Actor): Promise<StepResult> 
   const userCount = [...models.users.listEnrolledUsers()].filter(({ smime }) => smime !== null).length;
   const about = { scope: '*', people: String(userCount) };
   const hasCompanyKey = models.ownKeys.companyKey()?.status === 'active';
+  // The names are in the settings only on the gateway that ran the setup.
+  const root = await readCa(deps);
+  const names = root && readCaNames(root.certificate, root.facts.crlUrl);
+  const listIssued = async (): Promise<string[]> => [...oldCas, ...(await listIssuedByRoot(deps))];
   await withApproval(deps, { kind: 'reissue-certificates', about, boundInput: { oldCas } }, actor, () =>
-    replaceRoot(
-      deps,
-      toCaSettings(settings),
-      async () => [...oldCas, ...(await listIssuedByRoot(deps))],
-      actor,
-    ),
+    replaceRoot(deps, { ...toCaSettings(settings), ...names }, listIssued, actor),
   );
   if (hasCompanyKey) {
     // It was retired with the root, and partners need both successors now.

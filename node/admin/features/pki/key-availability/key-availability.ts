@@ -4,12 +4,13 @@
  */
 import type { Instant } from '#domain/kernel/decider.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import type { KeyDetails } from '#domain/pki/keys/key-record.ts';
 import { type HsmKeyKind, hsmKeyKind } from '#domain/pki/keys/key-storage-policy.ts';
 import { type GatewayName, listKeyHoldingGateways } from '#node/admin/server/api/other-gateways.ts';
 import { effectiveNowMs, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { isSuperseded, type OwnKey } from '#projections/own-keys.ts';
+import { isSuperseded, type OwnKey, ownerName } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { createKeyUseLookup, type KeyUse } from './key-use.ts';
 
@@ -67,8 +68,10 @@ export function judgeKeys(models: ReadModels, gateways: readonly GatewayName[], 
   const isWithin = (periodMs: number, at: Instant | null): boolean =>
     at !== null && Math.abs(nowMs - at) < periodMs;
 
+  /** Partners have installed the root, so its key is accepted only by name. */
   const isAccepted = (facts: KeyDetails): boolean =>
-    acceptedIds.has(facts.keyId) || (!facts.wrappable && keyRisks.accepted.kinds.includes(kindOf(facts)));
+    acceptedIds.has(facts.keyId) ||
+    (!facts.wrappable && ownerName(facts) !== ROOT_CA_ID && keyRisks.accepted.kinds.includes(kindOf(facts)));
 
   /** A key with a secret was moved into the HSM, at some time after its creation. */
   const isNew = ({ facts, since }: OwnKey): boolean =>

@@ -2,6 +2,7 @@
 import { hasSealedCopy } from '#domain/pki/keys/key-record.ts';
 import { ownerName } from '#projections/own-keys.ts';
 import type { JudgedKey, JudgedKeys } from './key-availability.ts';
+import type { MissingTrust } from './missing-trust.ts';
 
 const NAMED_OWNERS_MAX = 3;
 
@@ -32,6 +33,8 @@ export interface KeyRiskSummary {
   readonly risks: readonly KeyRisk[];
   /** The number of keys that are too new to judge. */
   readonly pending: number;
+  /** Puts future keys at risk. Only gateways with an HSM report it. */
+  readonly missingTrust?: readonly MissingTrust[];
 }
 
 /** What the cluster loses with some of its gateways. */

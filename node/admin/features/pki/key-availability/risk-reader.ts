@@ -2,6 +2,7 @@
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type AvailabilityDeps, loadJudgedKeys } from './key-availability.ts';
 import { type KeyRiskSummary, summarizeRisks } from './key-risks.ts';
+import { findMissingTrust } from './missing-trust.ts';
 
 const CACHE_MS = MINUTE_MS;
 
@@ -13,6 +14,6 @@ export function createRiskReader(deps: AvailabilityDeps): () => Promise<KeyRiskS
     const { revision } = deps.models;
     if (last?.revision !== revision || last.summary.pending > 0 || performance.now() - last.atMs > CACHE_MS)
       last = { summary: summarizeRisks(await loadJudgedKeys(deps)), revision, atMs: performance.now() };
-    return last.summary;
+    return { ...last.summary, missingTrust: deps.settings.hsm ? await findMissingTrust(deps) : [] };
   };
 }

@@ -375,7 +375,12 @@ describe('lost keys', () => {
   it('include the root only if it is named', async () => {
     await choose({ ...NONE, authorities: true, signing: true });
     await awaitReadModels(parts);
-    await replaceRoot(parts, SETTINGS, async () => [], by());
+    const names = {
+      commonName: 'Clinic CA',
+      organization: 'Clinic',
+      crlUrl: 'http://clinic.example/root.crl',
+    };
+    await replaceRoot(parts, { ...SETTINGS, ...names }, async () => [], by());
     await createKeys(parts, { address: ANNA, technology: 'smime' }, by());
     await loseToken();
     await choose(NONE);
@@ -389,6 +394,11 @@ describe('lost keys', () => {
       'servers-2 unneeded',
       `${ANNA} replaced`,
     ]);
+    const root = [...parts.models.cas.listActive()].find(
+      ({ facts }) => facts.authorityId === ROOT_CA_ID,
+    ).facts;
+    assert.match(root.subject, /CN=Clinic CA/);
+    assert.equal(root.crlUrl, names.crlUrl);
     assert.equal(isOk, true);
     assert.equal(issuerOf(smimeOf(ANNA).signature), 'people-3');
   });

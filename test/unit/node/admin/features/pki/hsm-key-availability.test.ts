@@ -251,6 +251,19 @@ describe('the alerts about HSM keys', () => {
   });
 });
 
+describe('a token that does not trust another, while replication is chosen', () => {
+  it('raises an alert and stops the drill before it has generated a key', () => {
+    const status = {
+      ...healthy,
+      hsmKeys: { risks: [], pending: 0, missingTrust: [{ gateway: 'gw-b', peer: 'gw-a' }] },
+    };
+    const [alert, ...others] = statusAlerts(status, NOW);
+    assert.deepEqual([alert.code, alert.facts.context, others], ['hsm-key-single', 'trust', []]);
+    const { obstacles } = buildDrillFacts(SETTINGS, status, { rows: [] }, true);
+    assert.ok(obstacles.some(({ params }) => params.alert === 'hsm-key-single'));
+  });
+});
+
 describe('the acceptance of a risk', () => {
   it('covers named keys, and the keys of a kind that cannot be wrapped, but never their loss', () => {
     const { states } = judge([
@@ -270,6 +283,21 @@ describe('the acceptance of a risk', () => {
     });
     const { alerts, obstacles } = judge([accepted({ kinds: ['signing'] }), key('k', {}, NOW)]);
     assert.deepEqual([alerts, obstacles], [[], []]);
+  });
+
+  it('of replaced keys leaves the keys in use at risk', () => {
+    const { plan } = judge([
+      key('old', { usage: 'encrypt' }),
+      retired('old'),
+      key('current', { usage: 'encrypt' }),
+    ]);
+    assert.deepEqual(plan('single', 'replaced'), { kinds: [], keyIds: ['old'], lostKeyIds: [] });
+  });
+
+  it("of a kind does not cover the root's key", () => {
+    const owned = (id) => key(id, { owner: { kind: 'authority', id }, usage: 'sign' });
+    const { states } = judge([accepted({ kinds: ['dkim'] }), owned('internal'), owned('other')]);
+    assert.deepEqual(states, { internal: 'single', other: 'accepted' });
   });
 
   it('records kinds and key IDs instead of addresses, and can be withdrawn', () => {
