@@ -121,7 +121,7 @@ async function makeMistakes({ text }: GuideCommand): Promise<undefined> {
     'Allow TCP port 8446 from gateway-1 to gateway-2.',
   ]);
   setFirewall('delete');
-  assert.match(await refused(second, `${text} --hostname ${first.hostname}`), /a DNS name of its own/);
+  assert.match(await refused(second, `${text} --hostname ${first.hostname}`), /is the name of a member/);
 }
 
 describeInOwnNetwork('the guide to a highly available pair', import.meta.filename, HOSTS, () => {
