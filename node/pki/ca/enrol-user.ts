@@ -233,9 +233,10 @@ function classicalKeyRequests({
   profile,
   address,
 }: UserCertificationRequest): KeyRequest[] {
-  const [signingKeyId, decryptionKeyId] = [keys?.signature.keyId, keys?.encryption.keyId].map((keyId) =>
-    keyId && replacedKeyIds.includes(keyId) ? undefined : keyId,
-  );
+  const unlessReplaced = (keyId: string | undefined): string | undefined =>
+    keyId && replacedKeyIds.includes(keyId) ? undefined : keyId;
+  const signingKeyId = unlessReplaced(keys?.signature.keyId);
+  const decryptionKeyId = unlessReplaced(keys?.encryption.keyId);
   const { algorithm, certificates } = profile;
   // Partners must install domain certificates by hand, so a domain gets only one.
   const prefersSeparateKeys = certificates === 'two' && parseDomainKeysAddress(address) === null;

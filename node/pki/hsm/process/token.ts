@@ -24,6 +24,9 @@ const LOGIN_MS_MAX = 300_000;
 /** If the module checks the padding itself, response times are rounded up to a multiple of this to hide the result. */
 const RESPONSE_STEP_MS = 50;
 
+/** SoftHSM fails about one in a hundred key creations while other threads use the token. */
+const CREATE_ATTEMPTS_MAX = 3;
+
 /** These read public objects, so their success does not imply a login. */
 const PUBLIC_OPERATIONS: readonly OperationName[] = [
   'tokenInfo',
@@ -196,6 +199,21 @@ export function createHsmToken(pool: SessionPool, options: TokenOptions): Token 
     (request: Request<ThreadPort[Name]>) =>
       perform(operation, request);
 
+  /** A repeated creation returns the key if the failed attempt did store it. */
+  async function create<Name extends OperationName>(
+    operation: Name,
+    request: Request<ThreadPort[Name]>,
+    limitMs?: number,
+  ): Promise<Result<ThreadPort[Name]>> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await perform(operation, request, limitMs);
+      } catch (error) {
+        if (!(error instanceof ModuleFailureError) || attempt === CREATE_ATTEMPTS_MAX) throw error;
+      }
+    }
+  }
+
   function createOnce<Name extends OperationName>(
     operation: Name,
     request: Request<ThreadPort[Name]> & { readonly id?: string },
@@ -203,7 +221,7 @@ export function createHsmToken(pool: SessionPool, options: TokenOptions): Token 
   ): Promise<Result<ThreadPort[Name]>> {
     const key = `${operation} ${request.id}`;
     const running =
-      generating.get(key) ?? perform(operation, request, limitMs).finally(() => generating.delete(key));
+      generating.get(key) ?? create(operation, request, limitMs).finally(() => generating.delete(key));
     generating.set(key, running);
     return running as Promise<Result<ThreadPort[Name]>>; // The key includes the operation.
   }
@@ -246,7 +264,9 @@ export function createHsmToken(pool: SessionPool, options: TokenOptions): Token 
     async findWrappingLimit({ type }) {
       if (wrappableTypes.has(type)) return null;
       await createOnce('wrappingKey', {}, GENERATE_TIMEOUT_MS); // The test needs it.
-      const limit = await perform('findWrappingLimit', { type }, GENERATE_TIMEOUT_MS);
+      const test = () => create('findWrappingLimit', { type }, GENERATE_TIMEOUT_MS);
+      // A chance failure looks like a limit, and would make a key unexportable for good.
+      const limit = (await test()) === null ? null : await test();
       if (limit === null) wrappableTypes.add(type);
       return limit;
     },

@@ -42,6 +42,20 @@ after(async () => {
 
 const publishToken = (ledger: MemoryLedger) => new OwnToken({ node, ledger, hsm }).publish();
 
+describe('a module that fails now and then while it creates a key', () => {
+  it('is asked again, but not for ever', async (t) => {
+    await hsm.sealingKeys({}); // Logs in.
+    const failed = async () => ({ kind: 'failed', message: 'CKR_GENERAL_ERROR' });
+    const request = { id: 'retried', algorithm: { type: 'ec', curve: 'P-256' } };
+    t.mock.method(pool, 'run', failed, { times: 3 });
+    await assert.rejects(hsm.generate(request), /CKR_GENERAL_ERROR/);
+    t.mock.method(pool, 'run', failed, { times: 2 });
+    const { uri } = await hsm.generate(request);
+    assert.equal(await hsm.findKey(request), uri);
+    await hsm.remove({ uri });
+  });
+});
+
 describe('a token that is initialised again while the gateway runs', () => {
   it('is published anew', async (t) => {
     const token = new OwnToken({ node, ledger: memoryLedger(), hsm });
