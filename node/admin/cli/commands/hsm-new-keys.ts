@@ -4,6 +4,7 @@ import {
   HSM_OPENPGP_ALGORITHMS,
   type KeyStoragePolicy,
 } from '#domain/pki/keys/key-storage-policy.ts';
+import { nullIfFailed } from '#node/admin/client/admin-client.ts';
 import { arg, command, flag, option, reason, UsageError } from '../core/command.ts';
 import type { Lines } from '../core/output.ts';
 import { list, oneOf } from '../core/values.ts';
@@ -34,14 +35,21 @@ export const newKeysCommand = command({
     const hasKind = (kind: (typeof HSM_KEY_KINDS)[number]): boolean => kinds.includes(kind);
     if (openpgpAlgorithm && !hasKind('openpgp'))
       throw new UsageError('--openpgp-algorithm needs the kind openpgp');
-    const needsCurrent = hasKind('openpgp') && !openpgpAlgorithm;
-    const currentAlgorithm = needsCurrent ? (await fetchHsmKeys(api)).residence.openpgp : undefined;
-    const choice = await api.residentKeys.choose.mutate({
+    // An API token may be allowed to make the choice, but not to list the keys.
+    const needsAlgorithm = hasKind('openpgp') && !openpgpAlgorithm;
+    const overview = await (needsAlgorithm ? fetchHsmKeys(api) : fetchHsmKeys(api).catch(nullIfFailed));
+    const current = overview?.residence;
+    const choice: KeyStoragePolicy = {
       authorities: hasKind('authorities'),
       signing: hasKind('signing'),
       decryption: hasKind('decryption'),
       dkim: hasKind('dkim'),
-      openpgp: hasKind('openpgp') ? (openpgpAlgorithm ?? currentAlgorithm ?? 'rsa3072') : null,
+      openpgp: hasKind('openpgp') ? (openpgpAlgorithm ?? current?.openpgp ?? 'rsa3072') : undefined,
+      replicate: noReplicate ? undefined : replicate || current?.replicate,
+    };
+    await api.residentKeys.choose.mutate({
+      ...choice,
+      openpgp: choice.openpgp ?? null,
       replicate: replicate || noReplicate ? replicate : undefined,
       reason,
     });

@@ -64,12 +64,12 @@ export function describeMissingCapability(
   return null;
 }
 
-/** Existing keys are not moved. Returns the recorded choice. */
+/** Existing keys are not moved. */
 export async function setStoragePolicy(
   deps: ServiceDeps,
   request: StorageChoiceRequest,
   actor: Actor,
-): Promise<KeyStoragePolicy> {
+): Promise<void> {
   const current = await readKeyStoragePolicy(deps);
   const {
     authorities,
@@ -89,7 +89,6 @@ export async function setStoragePolicy(
   if (missing !== null) throw new AdminRefusal('not-allowed', missing);
   if (replicate && (usesHsm || !current.replicate)) await assertReplicable(deps, storageChoice);
   await recordSetting(deps, keyStorageSetting, storageChoice, actor);
-  return storageChoice;
 }
 
 /** A token that does not respond is assumed to lack nothing. */
