@@ -43,14 +43,15 @@ export async function acceptRisks(
   await awaitReadModels(deps);
   const accepted = planAcceptance(deps.models, await loadJudgedKeys(deps), request);
   await recordSetting(deps, acceptedKeyRisksSetting, accepted, actor);
-  const { keys } = await loadJudgedKeys(deps);
-  const selected = new Set(request.decision === 'withdraw' ? [] : selectKeys(deps.models, request.select));
+  const judged = await loadJudgedKeys(deps);
+  const selected =
+    request.decision === 'withdraw' ? [] : selectJudgedKeys(deps.models, judged, request.select);
   const coveredState = request.decision === 'lost' ? 'loss-accepted' : 'accepted';
   return {
     accepted: deps.models.keyRisks.accepted,
-    covered: keys.filter(({ key, availability }) => selected.has(key) && availability === coveredState)
+    covered: selected.filter(({ availability }) => availability === coveredState).length,
+    atRisk: judged.keys.filter(({ availability }) => ['pending', 'single', 'lost'].includes(availability))
       .length,
-    atRisk: keys.filter(({ availability }) => ['pending', 'single', 'lost'].includes(availability)).length,
   };
 }
 
@@ -62,19 +63,7 @@ export function planAcceptance(
 ): AcceptedKeyRisks {
   const terms = select.map((term) => term.toLowerCase());
   const kinds = HSM_KEY_KINDS.filter((kind) => terms.includes(kind) || terms.includes('all'));
-  const findKeys = (someTerms: readonly string[]): JudgedKey[] => {
-    const selected = new Set(
-      selectKeys(
-        models,
-        someTerms.filter((term) => term !== REPLACED),
-      ),
-    );
-    const isReplaced = ({ key, availability }: JudgedKey): boolean =>
-      availability !== 'available' && !key.facts.wrappable && judged.useOf(key) === 'old';
-    return judged.keys.filter(
-      (item) => selected.has(item.key) || (someTerms.includes(REPLACED) && isReplaced(item)),
-    );
-  };
+  const findKeys = (someTerms: readonly string[]): JudgedKey[] => selectJudgedKeys(models, judged, someTerms);
   const current = models.keyRisks.accepted;
   // The IDs of erased keys and of superseded records drop out.
   const known = new Set(toIds(judged.keys));
@@ -95,6 +84,15 @@ export function planAcceptance(
     keyIds: [...keyIds, ...toIds(named)],
     lostKeyIds,
   });
+}
+
+function selectJudgedKeys(models: ReadModels, judged: JudgedKeys, terms: readonly string[]): JudgedKey[] {
+  const otherTerms = terms.filter((term) => term.toLowerCase() !== REPLACED);
+  const selected = new Set(selectKeys(models, otherTerms));
+  const wantsReplaced = otherTerms.length < terms.length;
+  const isReplaced = ({ key, availability }: JudgedKey): boolean =>
+    availability !== 'available' && !key.facts.wrappable && judged.useOf(key) === 'old';
+  return judged.keys.filter((item) => selected.has(item.key) || (wantsReplaced && isReplaced(item)));
 }
 
 const toIds = (keys: readonly JudgedKey[]): string[] => keys.map(({ key }) => key.facts.keyId);
