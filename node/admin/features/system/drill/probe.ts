@@ -30,9 +30,12 @@ const NO_RESPONSE: ProbeResult = { kind: 'none' };
 export function probe(endpoint: Endpoint, gateways: readonly KnownGateway[]): Promise<ProbeResult> {
   if (endpoint.service === 'smtp') return probeSmtp(endpoint, gateways);
   // A load balancer may terminate TLS, so the gateway's own settings do not determine the protocol.
-  return Promise.any([https, http].map((client) => probeHttp(client, endpoint, gateways))).catch(
-    () => NO_RESPONSE,
-  );
+  // TLS comes first, because a TLS server logs each plain request as a failed handshake.
+  return probeHttp(https, endpoint, gateways)
+    .catch((error: Error) =>
+      error.name === 'AbortError' ? NO_RESPONSE : probeHttp(http, endpoint, gateways),
+    )
+    .catch(() => NO_RESPONSE);
 }
 
 function probeSmtp({ host, port }: Endpoint, gateways: readonly KnownGateway[]): Promise<ProbeResult> {
@@ -56,6 +59,7 @@ function probeSmtp({ host, port }: Endpoint, gateways: readonly KnownGateway[]):
   });
 }
 
+/** Rejects if there is no HTTP response. */
 function probeHttp(
   client: Pick<typeof https, 'get'>,
   { host, port }: Endpoint,
@@ -78,8 +82,7 @@ function probeHttp(
         const gateway = gateways.find(
           ({ name }) => gatewayTag(name, challenge) === response.headers[DRILL_HEADER],
         );
-        if (gateway) resolve({ kind: 'served', gateway: gateway.name });
-        else reject(new Error('not a gateway'));
+        resolve(gateway ? { kind: 'served', gateway: gateway.name } : NO_RESPONSE);
       })
       .on('error', reject);
   });
