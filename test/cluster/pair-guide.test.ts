@@ -82,6 +82,25 @@ async function replyInWebmail(link: string, text: string): Promise<void> {
   await arrivalAfter(send, ANN, new RegExp(text));
 }
 
+/** Either gateway may take the service address when the pair is formed, and the drill leaves it there. */
+async function moveAddress(from: Member, to: Member): Promise<void> {
+  await from.sealgate('system', 'run-level', 'draining', '--reason', 'test');
+  await until(
+    () =>
+      pair
+        .holders()
+        .map(({ node }) => node)
+        .join() === to.node,
+    WITHIN_MS,
+    pair.output,
+  );
+  await from.sealgate('system', 'run-level', 'running', '--reason', 'test');
+  const isReady = async (): Promise<boolean> =>
+    (await from.shell("curl --fail --silent --insecure --noproxy '*' https://127.0.0.1:8080/readyz")).code ===
+    0;
+  await until(isReady, WITHIN_MS, pair.output);
+}
+
 /** Runs a command that must fail without changing a setting or the membership of either machine. Returns its output. */
 async function refused(gateway: Member, text: string): Promise<string> {
   const readState = () =>
@@ -143,6 +162,7 @@ describeInOwnNetwork('the guide to a highly available pair', import.meta.filenam
     assert.match(drill, /^gateway-1 +Webmail +192\.0\.2\.10:443 .* gateway-2$/m);
     assert.match(drill, /^gateway-2 +Webmail +192\.0\.2\.10:443 .* gateway-1$/m);
     assert.match(drill, /passed/);
+    assert.doesNotMatch(pair.first.output() + pair.second.output(), /ERR_SSL_HTTP_REQUEST/);
     assert.equal((await fetch(`https://${SERVICE}:8080/healthz`)).status, 200);
   });
 
@@ -160,7 +180,7 @@ describeInOwnNetwork('the guide to a highly available pair', import.meta.filenam
 
   it('does so after the first gateway has lost power, with a reply to the earlier message', async () => {
     const { first, second } = pair;
-    assert.deepEqual(pair.holders(), [first]);
+    await moveAddress(second, first);
     const hasCopy = async (): Promise<boolean> =>
       /^built-in-gateway-2 .* 1 +[\d.]+ GB$/m.test(await second.sealgate('webmail', 'servers'));
     await until(hasCopy, WITHIN_MS, pair.output);

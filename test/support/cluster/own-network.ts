@@ -43,7 +43,9 @@ export function describeInOwnNetwork(
     for (const input of [child.stdout, child.stderr])
       createInterface({ input }).on('line', (line) => output.push(line));
     const [code] = await once(child, 'close');
-    assert.equal(code, 0, output.join('\n'));
+    // The failures come first, because the runner's summary shows only the beginning.
+    const failuresAt = Math.max(0, output.indexOf('✖ failing tests:'));
+    assert.equal(code, 0, [...output.slice(failuresAt), ...output.slice(0, failuresAt)].join('\n'));
     assert.match(output.join('\n'), /^ℹ pass [1-9]/m);
     for (const line of output.filter((text) => /^ +[✔ℹ]/.test(text))) t.diagnostic(line.trim());
   });

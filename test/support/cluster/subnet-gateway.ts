@@ -6,6 +6,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { stringify } from 'yaml';
 import { createAdminClient } from '#node/admin/client/admin-client.ts';
+import { readManagedAddresses } from '#node/host/address/keepalived-process.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { shareCache } from '../gateway/run-gateway.ts';
@@ -141,10 +142,9 @@ export function subnetGateway(
       children = [];
       for (let left = pids(); left.length > 0; left = pids()) for (const pid of left) kill(pid);
       await Promise.all(exits);
-      for (const cidr of machine
-        .ip('-4', '-brief', 'address', 'show', 'eth0', 'secondary')
-        .match(/[\d.]+\/\d+/g) ?? [])
-        machine.ip('address', 'delete', cidr, 'dev', 'eth0');
+      // A keepalived that is killed leaves its addresses behind, which a power cut would not.
+      for (const { cidr, device } of readManagedAddresses(helper))
+        if (machine.has(cidr)) machine.ip('address', 'delete', cidr, 'dev', device);
     },
   };
 }
