@@ -12,6 +12,8 @@ import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { freePort } from '#test/support/free-port.ts';
 import {
+  CHOSEN,
+  changePassword,
   mia,
   openMailbox,
   publishWebmailRules,
@@ -82,10 +84,12 @@ describe('built-in webmail on a pair', () => {
     await readInbox(urlOf('standby'), 'Before the join');
   });
 
-  it('lets the recipient read and reply on the standby when the voter has died', async () => {
+  it('lets the recipient read and reply on the standby when the voter has died just after she changed her password', async () => {
     await pdfStage(voter).send({ to: [mia], subject: 'Before the failure' });
     await readInbox(urlOf('standby'), 'Before the failure');
+    await changePassword(urlOf('voter'), CHOSEN, 'red violin under nine bridges');
     await killWithEtcd(voter);
+    await changePassword(urlOf('standby'), 'red violin under nine bridges', CHOSEN);
     await pdfStage(standby).send({ to: [mia], subject: 'During the failure' });
     const visitor = await readInbox(
       urlOf('standby'),

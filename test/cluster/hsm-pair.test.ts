@@ -178,12 +178,13 @@ describeInOwnNetwork('a pair with a token each', import.meta.filename, ALL_HOSTS
     oldMail.push(...(await mail.encryptReplies(via.admin, user)));
   }
 
-  /** One new user's mail has just left the gateway, and another's has just been accepted. */
+  /** One new user's mail has just been read, with a newly chosen webmail password, and another's has just been accepted. */
   async function destroyAfterMail(machine: Machine): Promise<void> {
     const early = await mail.send(machine, `early-${machine.name}`);
     await mail.assertProven(early);
     sent.push(...early);
     oldMail.push(...(await mail.encryptReplies(machine.admin, `early-${machine.name}`)));
+    await mail.assertRead(early, machine.admin);
     sent.push(...(await mail.send(machine, `late-${machine.name}`)));
     await destroy(machine);
   }

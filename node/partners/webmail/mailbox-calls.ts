@@ -9,17 +9,20 @@ import { expiredUnreadNote } from './note-writer.ts';
 import { type ListedSignIn, SESSION_MS_MAX, type SessionCalls } from './session/session-calls.ts';
 import type { Session, SessionDeps } from './session-state.ts';
 import { isAccessibleWith, isUnread, removalReason } from './store/mailbox-rows.ts';
+import { mailboxKey } from './store/mailbox-store.ts';
 import { EMPTY_OWNER_ROW, mergeOwnerRows, type OwnerRow } from './store/owner-row.ts';
 
 /** A timestamp after `previousMs`, so the latest change wins even if another server's clock was ahead. */
 const timestampAfter = (previousMs = 0): number => Math.max(Date.now(), previousMs + 1);
 
 export function createMailboxCalls(
-  { store, failedSignIns, writeNote, createComposeCalls, isGatewayConnected, relay }: SessionDeps,
+  deps: SessionDeps,
   session: Session,
   sessions: ReadonlyMap<string, Session>,
   submittingSession: Parameters<SessionDeps['createComposeCalls']>[0],
 ): SessionCalls {
+  const { store, failedSignIns, awaitedRows, writeNote, createComposeCalls, isGatewayConnected, relay } =
+    deps;
   const { id: sessionId, mailbox, account, mailboxCounterKey, network } = session;
 
   async function updateOwner(change: Partial<OwnerRow>): Promise<void> {
@@ -27,6 +30,12 @@ export function createMailboxCalls(
     if (!row) return;
     const owner = mergeOwnerRows(row.owner, { ...EMPTY_OWNER_ROW, ...change });
     await store.mergeMailbox({ ...row, owner });
+  }
+
+  /** A change of credentials is confirmed only once it would survive the loss of this server. */
+  async function waitForCopy(): Promise<void> {
+    const row = await store.getMailbox(mailbox);
+    if (row && isGatewayConnected()) await awaitedRows.waitForCopy({ key: mailboxKey(mailbox), row });
   }
 
   async function endSession({ id }: { readonly id: string }): Promise<void> {
@@ -117,8 +126,10 @@ export function createMailboxCalls(
       session.chosenAtMs = atMs;
       await store.setChosenPassword(mailbox, lock, atMs);
       const passwordVersion = (await store.getMailbox(mailbox))?.record.series;
-      if (passwordVersion !== undefined) notifyPasswordChosen(passwordVersion, atMs);
       endOtherSessions();
+      // Before the note, which makes the gateways withdraw the issued password from every server.
+      await waitForCopy();
+      if (passwordVersion !== undefined) notifyPasswordChosen(passwordVersion, atMs);
     },
     async recordSignIn({ about, methods }) {
       const atMs = Date.now();
@@ -148,6 +159,7 @@ export function createMailboxCalls(
       await updateOwner({
         second: { sealed, publicKey: record?.publicKey ?? '', atMs, afterRemoval: twoFactorRemovalVersion },
       });
+      if (session.state === 'open') await waitForCopy();
     },
     async listSignIns() {
       const rows = (await store.getMailbox(mailbox))?.owner?.signIns ?? [];

@@ -3,6 +3,7 @@ import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { createSubmissionReceiver } from './compose/submissions.ts';
 import type { SessionHandle } from './front-end/front-end-calls.ts';
+import type { AwaitedRows } from './link/awaited-rows.ts';
 import type { WriteNote } from './note-writer.ts';
 import type { RelayCall } from './protocol/gateway-request.ts';
 import type { SharedSettings } from './protocol/shared-settings.ts';
@@ -45,6 +46,7 @@ export interface SessionDeps extends RelayCall {
   readonly getSharedSettings: () => SharedSettings | null;
   readonly writeNote: WriteNote;
   readonly createComposeCalls: ReturnType<typeof createSubmissionReceiver>;
+  readonly awaitedRows: Pick<AwaitedRows, 'waitForCopy'>;
   /** Whether a gateway has polled recently. */
   readonly isGatewayConnected: () => boolean;
   /** How far this machine's clock is behind the gateways', or 0 if unknown. */

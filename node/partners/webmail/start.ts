@@ -16,6 +16,7 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { createSubmissionReceiver } from './compose/submissions.ts';
 import { superviseFrontEnd } from './front-end-supervisor.ts';
+import { AwaitedRows } from './link/awaited-rows.ts';
 import { openHostStore } from './link/host-store.ts';
 import { startLinkServer } from './link/link-server.ts';
 import { offerPairing, withdrawOffer } from './link/offer-pairing.ts';
@@ -90,6 +91,7 @@ export const start: StartProcess = async (processContext) => {
   // Gateways that do not send this setting do not respond to requests either.
   const requests = createRequestRelay(() => isGatewayConnected() && shared?.hasShortPasswords === true);
   const { relay } = requests;
+  const awaitedRows = new AwaitedRows();
   const hosts = openHostStore(folder);
   const link = await startLinkServer({
     hosts,
@@ -101,6 +103,7 @@ export const start: StartProcess = async (processContext) => {
     failedSignIns,
     outbox: { ...outbox, list },
     requests,
+    awaitedRows,
     sweep,
     log,
     time,
@@ -129,6 +132,7 @@ export const start: StartProcess = async (processContext) => {
     failedSignIns,
     writeNote,
     createComposeCalls,
+    awaitedRows,
     isGatewayConnected,
     relay,
     getSharedSettings: () => shared,

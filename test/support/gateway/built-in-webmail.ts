@@ -8,7 +8,7 @@ import { extractWebmailPassword, type Visitor, visitorAt } from './webmail-stage
 
 export const mia = 'mia@client.example';
 
-const CHOSEN = 'green piano over seven hills';
+export const CHOSEN = 'green piano over seven hills';
 const WITHIN_MS = 120_000;
 
 /** Waits until exactly these servers are registered and healthy, and each has everything from the others. */
@@ -45,11 +45,15 @@ export async function openMailbox(gateway: Gateway, url: string, subject: string
   const stage = pdfStage(gateway);
   const id = await stage.send({ to: [mia], subject });
   await gateway.arrival(mia);
-  const password = extractWebmailPassword(await stage.noticeAbout(id));
+  await changePassword(url, extractWebmailPassword(await stage.noticeAbout(id)), CHOSEN);
+}
+
+/** Mia signs in at `url` and changes her password. */
+export async function changePassword(url: string, current: string, password: string): Promise<void> {
   const visitor = visitorAt(url);
-  assert.equal((await visitor.signIn(mia, password)).status, 303);
+  assert.equal((await visitor.signIn(mia, current)).status, 303);
   const token = await visitor.token('/password');
-  const changed = await visitor.post('/password', { token, password: CHOSEN, again: CHOSEN });
+  const changed = await visitor.post('/password', { token, current, password, again: password });
   assert.equal(changed.status, 303, await changed.text());
 }
 

@@ -23,7 +23,7 @@ import {
 } from '#node/storage/queue/webmail-state.ts';
 import { type FollowedServer, followServer } from './follow-server.ts';
 import { createRequestRelay } from './relay-requests.ts';
-import { createReplicator } from './replicator.ts';
+import { copyAwaitedRow, createReplicator } from './replicator.ts';
 import type { DialServer, ServerError } from './server-client.ts';
 import { openSubmissionsFolder, parseFinishedName } from './submissions-folder.ts';
 
@@ -112,6 +112,8 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
         (submission) => allServers.some(({ listedItems }) => listedItems?.has(submission)),
         now(),
       );
+    const others = allServers.filter((other) => other !== server).map(({ follower }) => follower.client);
+    for (const row of response.awaitedRows ?? []) void copyAwaitedRow(client, others, row);
     replicator.onPoll(client, response);
     writeState();
     if (hasRecovered) onReachable(name);

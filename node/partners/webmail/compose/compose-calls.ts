@@ -24,14 +24,14 @@ export interface ComposeCalls {
   /** Whether the disk has room for an upload of this size. */
   hasDiskSpace(params: { readonly sizeBytes: number }): boolean;
   /**
-   * Idempotent by `id`. Returns true if a gateway has collected the message, or false if it is stored until one does.
-   * It then appears in the mailbox as `s.<id>`. A message that would exceed a limit is discarded.
+   * Idempotent by `id`. Stores the message, which then appears in the mailbox as `s.<id>`, and waits a few seconds for a
+   * gateway to collect it. A message that would exceed a limit is discarded, and the limit is returned.
    */
   send(params: {
     readonly id: string;
     readonly upload: string;
     readonly signIn: readonly SignInMethod[];
-  }): Promise<boolean | LimitReached>;
+  }): Promise<LimitReached | null>;
   /** Whether the mailbox has no room for another sent message or draft. */
   isFull(params: Record<never, never>): Promise<boolean>;
   /** The partner's own certificate or key, sealed to the gateways. Returns true if a gateway has collected it. */

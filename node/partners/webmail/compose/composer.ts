@@ -13,8 +13,6 @@ export interface Composer {
   /** How to seal a text about the message with this name, which is empty for a new one. */
   getSealingOptions(original: string): Promise<SealingOptions>;
   readonly drafts: Drafts;
-  /** The ids of this session's messages that a gateway has collected. The server may keep its copy a little longer. */
-  readonly collectedIds: Set<string>;
 }
 
 interface ComposerConfig {
@@ -56,5 +54,5 @@ function createComposer({ config, parent, keyring }: ComposingSession): Composer
     return keyring.getSealingOptions(row && (row.signIn ?? DEFAULT_SIGN_IN));
   }
   const drafts = createDrafts(config.folder, keyring, { getUploads, getSealingOptions }, parent);
-  return { getUploads, getSealingOptions, drafts, collectedIds: new Set() };
+  return { getUploads, getSealingOptions, drafts };
 }

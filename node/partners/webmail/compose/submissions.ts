@@ -32,7 +32,6 @@ import { type ComposeCalls, sealedUploadPath } from './compose-calls.ts';
 
 const DISK_SPACE_FACTOR = 4; // One copy for the gateways and one for the mailbox, both in base64; the latter briefly exists twice.
 const READ_BYTES = 1024 * 1024; // Each chunk is one write to the store.
-const PICKUP_TIMEOUT_MS = 8_000; // Gateways poll every second, and a longer wait would look like a hang in the browser.
 
 interface Ports {
   readonly store: MailboxStore;
@@ -134,13 +133,14 @@ export function createSubmissionReceiver(ports: Ports): (session: SubmittingSess
           );
           return null;
         });
-        return exceeded ?? outbox.waitUntilCollected(fileName, PICKUP_TIMEOUT_MS);
+        if (!exceeded) await outbox.waitUntilCollected(fileName);
+        return exceeded;
       },
       isFull,
       async sendKey({ upload }) {
         const fileName = formatSubmissionName({ kind: 'k', id: upload, mailbox });
         outbox.put(fileName, claimFile(sealedUploadPath(folder, 'post', upload)));
-        return outbox.waitUntilCollected(fileName, PICKUP_TIMEOUT_MS);
+        return outbox.waitUntilCollected(fileName);
       },
       listPending: () =>
         outbox.list().flatMap(({ name }) => {

@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { pollQuerySchema, relayedResponseSchema } from '#node/partners/webmail/protocol/link-port.ts';
 import {
+  AWAITED_ROWS_MAX,
   POLL_TIMEOUT_MS,
   type PollResponse,
   WEBMAIL_FEATURES,
@@ -12,6 +13,7 @@ import {
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import type { Outbox } from '#node/partners/webmail/store/outbox.ts';
 import type { Sweep } from '#node/partners/webmail/store/sweep.ts';
+import type { AwaitedRows } from './awaited-rows.ts';
 import type { HostStore } from './host-store.ts';
 import type { RequestRelay } from './request-relay.ts';
 import { serveRoute } from './serve-route.ts';
@@ -24,6 +26,7 @@ export interface SubmissionsDeps {
   readonly store: MailboxStore;
   readonly outbox: Outbox;
   readonly requests: RequestRelay;
+  readonly awaitedRows: AwaitedRows;
   readonly sweep: Pick<Sweep, 'listLost'>;
   readonly freeBytesMin: number;
   /** When the public site's certificate expires, or null if this server has none. */
@@ -31,17 +34,18 @@ export interface SubmissionsDeps {
   readonly hosts: Pick<HostStore, 'installedDigest'>;
 }
 
-export function serveSubmissions(
-  app: FastifyInstance,
-  { store, outbox, requests, sweep, freeBytesMin, getCertificateExpiryMs, hosts }: SubmissionsDeps,
-): void {
-  let outboxChanges = 0;
-  outbox.onPut(() => {
-    outboxChanges += 1;
-  });
+export function serveSubmissions(app: FastifyInstance, deps: SubmissionsDeps): void {
+  const { store, outbox, requests, awaitedRows, sweep, freeBytesMin, getCertificateExpiryMs, hosts } = deps;
+  /** Counts the changes that a poll reports and the store does not number. */
+  let otherChanges = 0;
+  const countChange = (): void => {
+    otherChanges += 1;
+  };
+  outbox.onPut(countChange);
+  awaitedRows.onAdd(countChange);
   const startedAtMs = Date.now();
   const currentCursor = (): string =>
-    `${store.id} ${startedAtMs} ${store.lastChangeNumber} ${outboxChanges} ${hosts.installedDigest() ?? ''}`;
+    `${store.id} ${startedAtMs} ${store.lastChangeNumber} ${otherChanges} ${hosts.installedDigest() ?? ''}`;
 
   function buildPollResponse(): PollResponse {
     const submissions = outbox.list();
@@ -52,6 +56,7 @@ export function serveSubmissions(
       store: store.id,
       last: store.lastChangeNumber,
       posts: submissions.slice(0, SUBMISSIONS_MAX),
+      awaitedRows: awaitedRows.list().slice(0, AWAITED_ROWS_MAX),
       counts: {
         ...store.counts,
         posts: submissions.length,
@@ -78,7 +83,7 @@ export function serveSubmissions(
       const poller = setInterval(() => {
         if (currentCursor() !== cursor) finish();
       }, POLL_MS);
-      const subscriptions = [outbox.onPut(finish), requests.onRequest(finish)];
+      const subscriptions = [outbox.onPut(finish), requests.onRequest(finish), awaitedRows.onAdd(finish)];
       reply.raw.once('close', finish);
     });
   }
@@ -102,6 +107,10 @@ export function serveSubmissions(
     requests.respond(params.id, relayedResponseSchema.parse(body).box);
     return reply.code(204).send();
   });
+  serveRoute(app, 'confirmAwaitedRow', async ({ params }, reply) => {
+    awaitedRows.confirm(params.id);
+    return reply.code(204).send();
+  });
 
   serveRoute(app, 'fetchSubmission', async ({ params, query }, reply) => {
     const path = outbox.fetch(params.name, query.gateway ?? '');
@@ -109,16 +118,13 @@ export function serveSubmissions(
     reply.header('content-length', statSync(path).size);
     return reply.type('application/octet-stream').send(createReadStream(path));
   });
-  serveRoute(app, 'confirmSubmission', async ({ params }, reply) => {
-    outbox.markStored(params.name);
-    return reply.code(204).send();
-  });
+  serveRoute(app, 'confirmSubmission', async (_request, reply) => reply.code(204).send());
   serveRoute(app, 'releaseSubmission', async ({ params, query }, reply) =>
     reply.code(outbox.release(params.name, query.gateway ?? '') ? 204 : 409).send(),
   );
   serveRoute(app, 'deleteSubmission', async ({ params }, reply) => {
     outbox.markCollected(params.name);
-    outboxChanges += 1; // A server with waiting submissions must not be removed, so the gateways need the new count.
+    countChange(); // A server with waiting submissions must not be removed, so the gateways need the new count.
     return reply.code(204).send();
   });
 }

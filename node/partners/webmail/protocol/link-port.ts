@@ -7,7 +7,7 @@ import type { Readable } from 'node:stream';
 import { z } from 'zod';
 import type { Result } from '#node/platform/ipc/port.ts';
 import { sealedBoxSchema } from './gateway-request.ts';
-import { type PollResponse, pollResponseSchema } from './poll.ts';
+import { type PollResponse, pollResponseSchema, rowSchema } from './poll.ts';
 
 export const pairRequestSchema = z.strictObject({
   secret: z.string().max(100),
@@ -23,8 +23,6 @@ export const pollQuerySchema = z.object({
 export const relayedResponseSchema = z.object({ box: sealedBoxSchema });
 export const leaseRequestSchema = z.strictObject({ holder: z.string().max(100) });
 export const cursorRequestSchema = z.strictObject({ number: z.number().int() });
-
-const rowSchema = z.object({ key: z.string().max(400), row: z.object({}).loose() });
 
 /** Gateways pass rows on without reading them. */
 export interface ReplicatedRow {
@@ -65,7 +63,7 @@ export interface LinkPort {
   respond(request: { params: { id: string }; body: z.input<typeof relayedResponseSchema> }): void;
   /** Also reserves the submission for this gateway. */
   fetchSubmission(request: { params: { name: string }; query: { gateway: string } }): SealedContent;
-  /** The gateway has the submission on stable storage. */
+  /** The gateway has the submission on stable storage. Only servers of earlier releases act on this. */
   confirmSubmission(request: { params: { name: string } }): void;
   /** Leaves the submission to another gateway. Fails with status 409 if there is none. */
   releaseSubmission(request: { params: { name: string }; query: { gateway: string } }): void;
@@ -84,6 +82,8 @@ export interface LinkPort {
   };
   /** Returns the keys of the rows whose content is needed. */
   mergeRows(request: { body: { rows: readonly ReplicatedRow[] } }): { wanted: readonly string[] };
+  /** Another server has this row of a poll's `awaitedRows`, or none can take it. */
+  confirmAwaitedRow(request: { params: { id: string } }): void;
   getItem(request: { params: ItemName }): SealedContent;
   /** `row` is JSON. */
   putItem(request: { params: ItemName; query: { row: string }; content: SealedContent }): void;
@@ -136,6 +136,7 @@ export const LINK_ROUTES: {
     response: z.object({ changes: z.array(rowSchema.extend({ number: z.number() })) }),
   },
   mergeRows: { method: 'POST', path: '/rows', response: z.object({ wanted: z.array(z.string().max(400)) }) },
+  confirmAwaitedRow: { method: 'DELETE', path: '/awaited-rows/:id', response: 'empty' },
   getItem: { method: 'GET', path: '/items/:mailbox/:name', response: 'content' },
   putItem: { method: 'PUT', path: '/items/:mailbox/:name', response: 'empty' },
   failedSignIns: {

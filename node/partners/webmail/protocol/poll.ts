@@ -16,6 +16,19 @@ const count = z.number().nonnegative();
  */
 export const WEBMAIL_FEATURES = ['open-settings', 'host-certificates', 'sign-in-methods'] as const;
 
+/** A row of the mailbox store. Gateways pass it on without reading it. */
+export const rowSchema = z.object({ key: z.string().max(400), row: z.object({}).loose() });
+
+export interface AwaitedRow {
+  readonly id: string;
+  readonly key: string;
+  readonly row: unknown;
+}
+
+const awaitedRowSchema: z.ZodType<AwaitedRow> = rowSchema.extend({ id: z.string().regex(REQUEST_ID) });
+
+export const AWAITED_ROWS_MAX = 50;
+
 export const pollResponseSchema = z.object({
   /** The server's WEBMAIL_FEATURES. The first releases have none. */
   features: z.array(z.string().max(50)).max(100).optional(),
@@ -29,6 +42,8 @@ export const pollResponseSchema = z.object({
   posts: z.array(z.object({ name: z.string().regex(/^[A-Za-z0-9._-]{1,200}$/), sizeBytes: count })),
   /** Requests that this gateway is to respond to. They are listed only once. */
   requests: z.array(z.object({ id: z.string().regex(REQUEST_ID), box: sealedBoxSchema })).optional(),
+  /** Changes that a user is waiting to have on another server. They are listed until a gateway confirms them. */
+  awaitedRows: z.array(awaitedRowSchema).max(AWAITED_ROWS_MAX).optional(),
   counts: z.object({
     mailboxes: count,
     items: count,

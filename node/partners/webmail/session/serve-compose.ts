@@ -89,7 +89,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     const leftOut = composeView.formatUnreachableRecipients(kind, original);
     let submittedForm = EMPTY_FORM;
     const upload = newUploadId();
-    const { getUploads, drafts, collectedIds, getSealingOptions } = getComposer(session);
+    const { getUploads, drafts, getSealingOptions } = getComposer(session);
     const { signIn, publicKey } = await getSealingOptions(name);
     const uploaded = await receiveUpload(request.raw, request.headers, {
       file: (await getUploads()).createMessage(
@@ -162,9 +162,8 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     const { message: _, ...envelope } = submittedForm;
     const id = deriveId(submission, JSON.stringify([address.toLowerCase(), submission, content, envelope]));
     try {
-      const result = await parent.send({ id, upload, signIn });
-      if (typeof result === 'object') return await showFormWithError(result, 429, submission);
-      if (result) collectedIds.add(id);
+      const exceeded = await parent.send({ id, upload, signIn });
+      if (exceeded) return await showFormWithError(exceeded, 429, submission);
     } catch {
       return showFormWithError('unavailableText', 503, submission);
     }
@@ -234,9 +233,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
       const { id } = request.params;
       const message = await session.getMailbox().openMessage(`s.${id}`);
       message?.close();
-      const isCollected =
-        getComposer(session).collectedIds.has(id) ||
-        !(await listUncollectedNames(parent)).includes(`s.${id}`);
+      const isCollected = !(await listUncollectedNames(parent)).includes(`s.${id}`);
       const { to, cc } = message?.header ?? { to: '', cc: '' };
       const leftOut = message?.header.leftOut ?? '';
       const recipients = [to, cc].filter((field) => field !== '').join(', ');

@@ -36,7 +36,7 @@ const TIME_DIGITS = 15;
 /** Gives the message timers (message-timers.ts) time to act first, since they send the notifications. */
 const EXPIRY_GRACE_MS = HOUR_MS;
 
-const mailboxKey = (mailbox: string): string => `mailbox/${mailbox}`;
+export const mailboxKey = (mailbox: string): string => `mailbox/${mailbox}`;
 const itemKey = (mailbox: string, name: string): string => `item/${mailbox}/${name}`;
 
 export interface StoreCounts {

@@ -22,6 +22,7 @@ const RESERVATION_TIMEOUT_MS = 600_000;
 const RELEASE_COOLDOWN_MS = 30_000;
 /** After this, no gateway is likely to know the mailbox, and the one that has the submission keeps it. */
 const RELEASE_AGE_MS_MAX = DAY_MS;
+const COLLECT_TIMEOUT_MS = 8_000; // A longer wait would look like a hang in the browser.
 
 export interface Outbox {
   /** Oldest first, since names start with a timestamp. */
@@ -35,12 +36,13 @@ export interface Outbox {
   release(name: string, gateway: string): boolean;
   /** Moves in a synced file. It is durable when this returns. */
   put(name: string, path: string): void;
-  /** Records that the gateway has the submission on stable storage. */
-  markStored(name: string): void;
   /** The submission has entered the mail pipeline. */
   markCollected(name: string): void;
-  /** Resolves true when a gateway has it, or false after `timeoutMs`. */
-  waitUntilCollected(name: string, timeoutMs: number): Promise<boolean>;
+  /**
+   * Resolves true once it has entered the mail pipeline, or false after a few seconds. Until then it may be on one disk only,
+   * even if a gateway has fetched it: a built-in server shares its gateway's machine.
+   */
+  waitUntilCollected(name: string): Promise<boolean>;
   /** Records that a gateway is alive. */
   recordHeartbeat(gateway: string): void;
   /** Calls `notify` whenever a submission becomes available. Returns a function that unsubscribes. */
@@ -51,7 +53,6 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   /** A double click can leave several waiters for one message. */
   const waiters = new Set<{ readonly name: string; readonly wake: () => void }>();
-  const storedByGateway = new Set<string>();
   const lastSeenMs = new Map<string, number>();
   /** When each gateway released a submission, by the submission's name. */
   const releasedAtMs = new Map<string, Map<string, number>>();
@@ -61,9 +62,6 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
   const holderPath = (name: string): string => join(folder, `${name}${HOLDER_SUFFIX}`);
   const exists = (name: string): boolean =>
     statSync(entryPath(name), { throwIfNoEntry: false }) !== undefined;
-  const notifyWaiters = (name: string): void => {
-    for (const waiter of [...waiters]) if (waiter.name === name) waiter.wake();
-  };
 
   return {
     list: () =>
@@ -103,25 +101,21 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
       syncFolder(folder);
       for (const notify of listeners) notify();
     },
-    markStored(name) {
-      if (!NAME_PATTERN.test(name) || !exists(name)) return;
-      storedByGateway.add(name);
-      notifyWaiters(name);
-    },
     markCollected(name) {
       if (!NAME_PATTERN.test(name)) return;
       rmSync(entryPath(name), { force: true });
       rmSync(holderPath(name), { force: true });
-      storedByGateway.delete(name);
       releasedAtMs.delete(name);
-      notifyWaiters(name);
+      for (const waiter of waiters) if (waiter.name === name) waiter.wake();
     },
-    async waitUntilCollected(name, timeoutMs) {
-      if (storedByGateway.has(name) || !exists(name)) return true;
+    async waitUntilCollected(name) {
+      if (!exists(name)) return true;
       const collected = Promise.withResolvers<boolean>();
       const waiter = { name, wake: () => collected.resolve(true) };
       waiters.add(waiter);
-      return withTimeout(collected.promise, timeoutMs, () => false).finally(() => waiters.delete(waiter));
+      return withTimeout(collected.promise, COLLECT_TIMEOUT_MS, () => false).finally(() =>
+        waiters.delete(waiter),
+      );
     },
     recordHeartbeat: (gateway) => void lastSeenMs.set(gateway, nowMs()),
     onPut(notify) {

@@ -18,8 +18,12 @@ export interface VisitorCalls {
   /** Returns the path of a new folder for the caller's uploads. */
   createVisitorFolder(params: Record<never, never>): string;
   hasRoomForVisitor(params: { readonly sizeBytes: number }): boolean;
-  /** Idempotent by `id`. The message is durable when this returns. */
-  sendForVisitor(params: { readonly folder: string; readonly upload: string; readonly id: string }): void;
+  /** Idempotent by `id`. Stores the message durably, and waits a few seconds for a gateway to collect it. */
+  sendForVisitor(params: {
+    readonly folder: string;
+    readonly upload: string;
+    readonly id: string;
+  }): Promise<void>;
 }
 
 /** Emptied with its parent when the server starts. */
@@ -28,7 +32,7 @@ export const visitorFoldersPath = ({ webmailDrafts }: Pick<Layout, 'webmailDraft
 
 export function createVisitorInbox(
   layout: Pick<Layout, 'webmailDrafts'>,
-  outbox: Pick<Outbox, 'put'>,
+  outbox: Pick<Outbox, 'put' | 'waitUntilCollected'>,
   freeBytesMin: number,
 ): VisitorCalls {
   const root = visitorFoldersPath(layout);
@@ -39,7 +43,7 @@ export function createVisitorInbox(
       const { bavail, bsize } = statfsSync(root);
       return bavail * bsize - DISK_SPACE_FACTOR * sizeBytes >= freeBytesMin;
     },
-    sendForVisitor({ folder, upload, id }) {
+    async sendForVisitor({ folder, upload, id }) {
       const name = visitorSubmissionName(id);
       if (!/^[0-9a-f]{16}$/.test(basename(folder)) || visitorSubmissionId(name) === null)
         throw new Error('invalid folder or message ID');
@@ -48,6 +52,7 @@ export function createVisitorInbox(
       if (submitted.has(id)) rmSync(path);
       else outbox.put(name, path);
       submitted.set(id, true);
+      await outbox.waitUntilCollected(name);
     },
   };
 }

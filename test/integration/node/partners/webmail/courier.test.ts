@@ -31,16 +31,18 @@ const problem = (name: string) =>
   gateway.state().servers.find((entry) => entry.name === name)?.problem ?? null;
 
 describe('the courier', () => {
-  it('pairs, sends the settings, and fetches a post, which the author hears of before the pipeline has it', async () => {
+  it('pairs, sends the settings, and fetches a post, which counts as sent once the pipeline has it', async () => {
     gateway.follow(await server.wayAs('dmz'));
     await soon(() => server.settings() !== null);
     assert.deepEqual(server.settings(), settingsNamed());
     server.write('a.1', 'an answer');
-    assert.ok(await server.posts.waitUntilCollected('a.1', SOON_MS));
-    assert.deepEqual(gateway.posts(), ['a.1.sgf']);
-    assert.equal(server.posts.list().length, 1, 'it stays there until the mail line has it');
+    const isCollected = server.posts.waitUntilCollected('a.1');
+    await soon(() => gateway.posts().includes('a.1.sgf'));
+    assert.equal(await isCollected, false, 'a copy on the same machine does not count');
+    assert.equal(server.posts.list().length, 1);
     gateway.mark('a.1', 'taken');
     await soon(() => server.posts.list().length === 0 && gateway.posts().length === 0);
+    assert.equal(await server.posts.waitUntilCollected('a.1'), true);
   });
 
   it('fetches it once if the courier and the server crash at any step', async () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
+import { type MailboxStore, mailboxKey } from '#node/partners/webmail/store/mailbox-store.ts';
 import { until } from '#test/support/gateway/until.ts';
 import {
   type TestCourier,
@@ -48,6 +48,43 @@ async function areSame(): Promise<boolean> {
   const [a, b] = await Promise.all([stand(first.store), stand(second.store)]).catch(() => [1, 2]);
   return isDeepStrictEqual(a, b);
 }
+
+describe('a change that a user waits for', () => {
+  /** The row is not in the first server's store, so ordinary replication cannot deliver it. */
+  const row = { record: mailboxRecord(), chosen: { lock: chosenLock, atMs: 50 } };
+  const waitForCopy = () => first.awaitedRows.waitForCopy({ key: mailboxKey(MAILBOX), row });
+  const arePolled = (count: number) => () =>
+    gateway.state().servers.filter(({ counts }) => counts !== null).length === count;
+
+  it('is on the other server when it is confirmed', async (t) => {
+    await followBoth();
+    await soon(arePolled(2));
+    let copy: Promise<unknown> | undefined;
+    t.mock.method(first.awaitedRows, 'confirm', (id: string) => {
+      copy ??= second.store.getMailbox(MAILBOX);
+      Object.getPrototypeOf(first.awaitedRows).confirm.call(first.awaitedRows, id);
+    });
+    await waitForCopy();
+    assert.deepEqual(((await copy) as typeof row | undefined)?.chosen, row.chosen);
+    assert.deepEqual(first.awaitedRows.list(), []);
+  });
+
+  for (const situation of ['there is no other server', 'the other server is stopped'])
+    it(`is confirmed without a copy if ${situation}`, async (t) => {
+      await second.stop();
+      if (situation === 'there is no other server') gateway.follow(await first.wayAs('one'));
+      else await followBoth();
+      await soon(arePolled(1));
+      const confirm = t.mock.method(first.awaitedRows, 'confirm');
+      await waitForCopy();
+      assert.notEqual(confirm.mock.callCount(), 0);
+    });
+
+  it('does not wait for ever for a gateway that confirms nothing', async () => {
+    await waitForCopy();
+    assert.deepEqual(first.awaitedRows.list(), []);
+  });
+});
 
 describe('two webmail servers', () => {
   it('converge after a partition: messages, flags, drafts, deletions and passwords', async () => {

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startWebmailPoller, type WebmailPoller } from '#node/mail/send/webmail/poller.ts';
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
+import { AwaitedRows } from '#node/partners/webmail/link/awaited-rows.ts';
 import { type HostStore, openHostStore } from '#node/partners/webmail/link/host-store.ts';
 import { startLinkServer } from '#node/partners/webmail/link/link-server.ts';
 import { issuePairingToken, openPairing } from '#node/partners/webmail/link/pairing.ts';
@@ -44,6 +45,7 @@ export interface TestServer {
   readonly store: MailboxStore;
   readonly posts: Outbox;
   readonly requests: RequestRelay;
+  readonly awaitedRows: AwaitedRows;
   readonly failed: FailedSignIns;
   readonly hosts: HostStore;
   readonly port: number;
@@ -72,6 +74,7 @@ export async function testServer(
   const lost: MailboxItem[] = [];
   let settings: SharedSettings | null = null;
   const requests = createRequestRelay(() => true);
+  const awaitedRows = new AwaitedRows();
   const hosts = openHostStore(folder);
   const server = await startLinkServer({
     getCertificateExpiryMs: () => null,
@@ -83,6 +86,7 @@ export async function testServer(
     store,
     outbox: posts,
     requests,
+    awaitedRows,
     log,
     freeBytesMin,
     pairing: openPairing(folder, Date.now),
@@ -106,6 +110,7 @@ export async function testServer(
     store,
     posts,
     requests,
+    awaitedRows,
     failed: failedSignIns,
     hosts,
     port,

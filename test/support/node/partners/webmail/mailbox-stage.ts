@@ -124,6 +124,7 @@ export async function mailboxStage(changes: Partial<SharedSettings> = {}): Promi
       freeBytesMin: 0,
       log,
     }),
+    awaitedRows: { waitForCopy: async () => {} },
     isGatewayConnected: () => true,
     relay: async () => null,
     clockLagMs: () => CLOCK_LATE_MS,

@@ -231,10 +231,10 @@ describe('a message sealed by a session', () => {
     while (outbox.list().length === 0) await new Promise((resolve) => setImmediate(resolve));
     assert.deepEqual(calls.listPending({}), [id]);
     for (const { name } of outbox.list()) outbox.markCollected(name);
-    assert.deepEqual(await Promise.all(both), [true, true]);
+    assert.deepEqual(await Promise.all(both), [null, null]);
     assert.deepEqual(calls.listPending({}), []);
     assert.equal((await store.listItems(mailbox)).length, 1);
-    assert.equal(await calls.send({ id, upload: uploaded('x') }), true);
+    assert.equal(await calls.send({ id, upload: uploaded('x') }), null);
     assert.deepEqual(outbox.list(), []);
     assert.deepEqual(readdirSync(join(session, 'post', 'ready')), []);
   });
@@ -255,8 +255,8 @@ describe('a message sealed by a session', () => {
     const sent = (await store.getItem(mailbox, `s.${id}`)) ?? assert.fail();
     await store.mergeItem(mailbox, { ...sent, goneAtMs: Date.now() });
     const refused = await calls.send({ id: id.replace('S2', 'S4'), upload: uploaded('x') });
-    assert.equal(typeof refused === 'object' && refused.limit, 'messages');
-    assert.equal(await calls.send({ id, upload: uploaded('x') }), true);
+    assert.equal(refused?.limit, 'messages');
+    assert.equal(await calls.send({ id, upload: uploaded('x') }), null);
     assert.deepEqual([outbox.list(), readdirSync(join(root, 'store', 'incoming'))], [[], []]);
   });
 

@@ -1,8 +1,10 @@
 /** Calls from a session process to the webmail server, and what the gateways learn of them, including after a failure. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { createMailboxCalls } from '#node/partners/webmail/mailbox-calls.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
+import type { MailboxRow } from '#node/partners/webmail/store/mailbox-rows.ts';
 import {
   chosenLock,
   MAILBOX,
@@ -56,6 +58,7 @@ it('a chosen password is reported again at the next sign-in, as the same choice'
     store,
     createComposeCalls: () => ({}),
     failedSignIns: { recordSuccess: () => {} },
+    isGatewayConnected: () => false,
     writeNote: (note: Note) => void notes.push(note),
   };
   const calls = createMailboxCalls(parts as never, session as never, new Map(), null as never);
@@ -72,4 +75,34 @@ it('a chosen password is reported again at the next sign-in, as the same choice'
     await store.close();
     folder.remove();
   }
+});
+
+it('a new password or second factor is confirmed only once another server has it', async (t) => {
+  const folder = storeFolder();
+  const store = await folder.open();
+  t.after(() => store.close().then(folder.remove));
+  const notes: Note[] = [];
+  const copies: { row: MailboxRow; notesBefore: number }[] = [];
+  const parts = {
+    store,
+    createComposeCalls: () => ({}),
+    writeNote: (note: Note) => void notes.push(note),
+    isGatewayConnected: () => true,
+    awaitedRows: {
+      async waitForCopy({ row }: { row: MailboxRow }) {
+        await nextTurn();
+        copies.push({ row, notesBefore: notes.length });
+      },
+    },
+  };
+  const session = { id: 'one', mailbox: MAILBOX, state: 'open', methods: ['password'] };
+  const calls = createMailboxCalls(parts as never, session as never, new Map(), null as never);
+  await store.putMailbox(mailboxRecord());
+
+  await calls.setPassword({ lock: chosenLock });
+  assert.deepEqual(copies[0]?.row.chosen?.lock, chosenLock);
+  assert.equal(copies[0]?.notesBefore, 0, 'the issued password is withdrawn only afterwards');
+
+  await calls.saveSecondFactor({ sealed: 'factor' });
+  assert.equal(copies[1]?.row.owner?.second?.sealed, 'factor');
 });
