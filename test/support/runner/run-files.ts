@@ -59,7 +59,7 @@ export async function runFiles(
   if (!suite.isInProcess && !buildProgram())
     return report.check('build', 'The program could not be built.', 0);
   // These tests load the add-on before a gateway could compile it.
-  if (files.some((file) => !suite.isInProcess && file.includes('/hsm/')))
+  if (files.some((file) => !suite.isInProcess && /\/(?:hsm|keys)\//.test(file)))
     (await import('#node/pki/hsm/addon.ts')).ensureAddon();
   const closeBrowser = files.some((file) => file.startsWith('test/system/e2e/'))
     ? await (await import('../e2e/browser.ts')).startSharedBrowser()
