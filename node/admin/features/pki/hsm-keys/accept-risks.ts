@@ -90,8 +90,13 @@ function selectJudgedKeys(models: ReadModels, judged: JudgedKeys, terms: readonl
   const otherTerms = terms.filter((term) => term.toLowerCase() !== REPLACED);
   const selected = new Set(selectKeys(models, otherTerms));
   const wantsReplaced = otherTerms.length < terms.length;
+  // The key of a CA request is not in use yet, but will be.
+  const requestedKeyIds = models.cas.issuing.requests.map(({ keyId }) => keyId);
   const isReplaced = ({ key, availability }: JudgedKey): boolean =>
-    availability !== 'available' && !key.facts.wrappable && judged.useOf(key) === 'old';
+    availability !== 'available' &&
+    !key.facts.wrappable &&
+    judged.useOf(key) === 'old' &&
+    !requestedKeyIds.includes(key.facts.keyId);
   return judged.keys.filter((item) => selected.has(item.key) || (wantsReplaced && isReplaced(item)));
 }
 

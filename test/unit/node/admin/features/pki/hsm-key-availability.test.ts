@@ -285,11 +285,22 @@ describe('the acceptance of a risk', () => {
     assert.deepEqual([alerts, obstacles], [[], []]);
   });
 
-  it('of replaced keys leaves the keys in use at risk', () => {
+  it('of replaced keys leaves the keys in use, and that of a requested CA, at risk', () => {
     const { plan } = judge([
       key('old', { usage: 'encrypt' }),
       retired('old'),
       key('current', { usage: 'encrypt' }),
+      key('requested', { usage: 'authority', owner: { kind: 'authority', id: 'people-2' } }),
+      {
+        issuing: true,
+        event: {
+          type: 'AuthorityRequested',
+          authorityId: 'people-2',
+          keyId: 'requested',
+          request: '',
+          at: 1,
+        },
+      },
     ]);
     assert.deepEqual(plan('single', 'replaced'), { kinds: [], keyIds: ['old'], lostKeyIds: [] });
   });
