@@ -320,6 +320,8 @@ export interface ClusterKeyPort {
   masterKeyProblem(request: Record<never, never>): Promise<string>;
   /** Whether this gateway's token responds, but does not have the cluster key that it should. */
   lacksClusterKey(request: Record<never, never>): Promise<boolean>;
+  /** The gateways, by node ID, whose token this one trusts with the cluster key but cannot pass private keys to. */
+  listPeersWithoutTransportKey(request: Record<never, never>): Promise<readonly string[]>;
   /** The progress of a rotation running on this gateway, or null if there is none. */
   rotationProgress(request: Record<never, never>): Promise<{ done: number; of: number } | null>;
 }
@@ -457,6 +459,7 @@ export const KEYS_METHODS: Methods<KeysPort> = {
   refreshSecrets: true,
   masterKeyProblem: true,
   lacksClusterKey: true,
+  listPeersWithoutTransportKey: true,
   rotationProgress: true,
   generatePdfPassword: true,
   sealPhoneNumber: true,

@@ -205,7 +205,12 @@ export interface OwnTokenPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly hsm: Pick<
     HsmPort,
-    'status' | 'wrappingKey' | 'isTrusted' | 'findUnenforcedProtection' | 'findSealingLimit'
+    | 'status'
+    | 'wrappingKey'
+    | 'isTrusted'
+    | 'lacksTransportKey'
+    | 'findUnenforcedProtection'
+    | 'findSealingLimit'
   >;
 }
 
@@ -216,6 +221,7 @@ export class OwnToken {
   /** Read once for each token. */
   #tokenFacts: TokenFacts | null = null;
   #lacksClusterKey = false;
+  #peersWithoutTransportKey: readonly string[] = [];
 
   constructor(ports: OwnTokenPorts) {
     this.#ports = ports;
@@ -231,6 +237,11 @@ export class OwnToken {
 
   get lacksClusterKey(): boolean {
     return this.#lacksClusterKey;
+  }
+
+  /** See `KeysPort.listPeersWithoutTransportKey`. */
+  get peersWithoutTransportKey(): readonly string[] {
+    return this.#peersWithoutTransportKey;
   }
 
   /** A token that does not respond has not been replaced. */
@@ -261,6 +272,7 @@ export class OwnToken {
       if (await (previousTrusts.includes(other.node) ? pending.catch(() => true) : pending))
         trusts.push(other.node);
     }
+    await this.#checkTransportKeys(state.tokens.filter((other) => trusts.includes(other.node)));
     const at = Date.now();
     const own = { node, ...this.#tokenFacts, trusts };
     const isCopy =
@@ -273,6 +285,18 @@ export class OwnToken {
     const meta = { requestId, actor: `node/${node}`, reason: '', atMs: at };
     const result = await execute(ledger, keyStoreDecider, KEY_STORE_STREAM, command, meta);
     return result.kind === 'done' ? result.state : state;
+  }
+
+  /** While the token does not respond, the last result stands. */
+  async #checkTransportKeys(trusted: readonly GatewayToken[]): Promise<void> {
+    const peers: string[] = [];
+    for (const { node, wrappingKey } of trusted) {
+      const isLacking = await this.#ports.hsm
+        .lacksTransportKey({ recipientKey: fromBase64Url(wrappingKey) })
+        .catch(() => this.#peersWithoutTransportKey.includes(node));
+      if (isLacking) peers.push(node);
+    }
+    this.#peersWithoutTransportKey = peers;
   }
 
   async #readToken(): Promise<TokenFacts | null> {

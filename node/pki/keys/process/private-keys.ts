@@ -79,6 +79,7 @@ export interface KeysDeps {
   loadSecrets(keyVersion: number): Promise<void>;
   masterKeyProblem(): string;
   lacksClusterKey(): boolean;
+  listPeersWithoutTransportKey(): readonly string[];
   readonly nodeKey: KeyObject;
   readonly vault: VaultPort;
   readonly vaultKeys: VaultKeys;
@@ -245,6 +246,7 @@ export function createKeysService(deps: KeysDeps): KeysPort {
     refreshSecrets: ({ keyVersion }) => deps.loadSecrets(keyVersion),
     masterKeyProblem: async () => deps.masterKeyProblem(),
     lacksClusterKey: async () => deps.lacksClusterKey(),
+    listPeersWithoutTransportKey: async () => deps.listPeersWithoutTransportKey(),
     rotationProgress: async () => keyRotator.progress,
     generatePdfPassword: ({ form, bits, subject, eventRef }) =>
       passwords.generate(form, bits, subject, eventRef),

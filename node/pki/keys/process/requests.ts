@@ -168,6 +168,7 @@ export const REQUESTS: RequestSchemas<KeysPort> = {
   refreshSecrets: z.strictObject({ keyVersion }),
   masterKeyProblem: z.strictObject({}),
   lacksClusterKey: z.strictObject({}),
+  listPeersWithoutTransportKey: z.strictObject({}),
   rotationProgress: z.strictObject({}),
   sealPhoneNumber: z.strictObject({ address: phoneOwner, number: z.string().regex(/^\+\d{8,15}$/) }),
   openPhoneNumber: z.strictObject({ address: phoneOwner, secret: recordedSecretSchema }),

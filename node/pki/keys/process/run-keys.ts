@@ -111,6 +111,7 @@ export async function runKeys(
     loadSecrets,
     masterKeyProblem: () => masterKeyJob?.problem ?? '',
     lacksClusterKey: () => ownToken?.lacksClusterKey ?? false,
+    listPeersWithoutTransportKey: () => ownToken?.peersWithoutTransportKey ?? [],
     nodeKey,
     vault,
     vaultKeys,

@@ -12,6 +12,7 @@ import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
 import { createKeyReplicator } from '#node/admin/features/pki/hsm-keys/replicate-keys.ts';
+import { findMissingTrust } from '#node/admin/features/pki/key-availability/missing-trust.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { listHsmKeyUris } from '#node/pki/keys/port.ts';
 import { createHsmKeyRef, HsmKeys } from '#node/pki/keys/process/hsm-keys.ts';
@@ -57,6 +58,19 @@ async function publishTokens() {
 async function trust(on, of) {
   tokens.of[on].trust(await tokens.of[of].hsm.wrappingKey({}));
   await publishTokens();
+}
+
+/** What that gateway's status says about its trust in gateway 2. */
+async function missingTrustOf(node) {
+  const token = new OwnToken({ node, ledger, hsm: tokens.of[node].hsm });
+  await token.publish();
+  const missing = await findMissingTrust({
+    ledger,
+    settings: { node },
+    models: { gateways: { members: NAMES.map((name) => ({ node: name })), findMember: () => null } },
+    keys: { listPeersWithoutTransportKey: async () => token.peersWithoutTransportKey },
+  });
+  return missing.filter(({ gateway, peer }) => gateway === node && peer === TWO);
 }
 
 function choose(replicate) {
@@ -263,8 +277,10 @@ describe('a replicated key', () => {
       p11.C_DestroyObject(handle, key);
     `);
     assert.match((await gateways[ONE].findReplicationLimit(P256)).problem, /repeat `sealgate hsm trust`/);
+    assert.deepEqual(await missingTrustOf(ONE), [{ gateway: ONE, peer: TWO }]);
     await trust(ONE, TWO);
     assert.equal(await gateways[ONE].findReplicationLimit(P256), null);
+    assert.deepEqual(await missingTrustOf(ONE), []);
   });
 
   it('can be one that was imported', async () => {
