@@ -53,10 +53,11 @@ export const newKeysCommand = command({
       replicate: replicate || noReplicate ? replicate : undefined,
       reason,
     });
+    const isReplicationKnown = replicate || noReplicate || current !== undefined;
     print(
       choice,
       formatKeyKinds(choice),
-      advise(choice),
+      isReplicationKnown ? advise(choice) : 'Replication is unchanged.',
       'Existing keys stay where they are. To move them: sealgate hsm import',
       choice.replicate && 'To replace those that cannot leave their token: sealgate hsm replace-keys',
     );
