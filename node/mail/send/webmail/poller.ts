@@ -21,9 +21,10 @@ import {
   type WebmailServerState,
   type WebmailState,
 } from '#node/storage/queue/webmail-state.ts';
+import { AwaitedRowCopier } from './awaited-row-copier.ts';
 import { type FollowedServer, followServer } from './follow-server.ts';
 import { createRequestRelay } from './relay-requests.ts';
-import { copyAwaitedRow, createReplicator } from './replicator.ts';
+import { createReplicator } from './replicator.ts';
 import type { DialServer, ServerError } from './server-client.ts';
 import { openSubmissionsFolder, parseFinishedName } from './submissions-folder.ts';
 
@@ -48,6 +49,7 @@ export interface WebmailPoller {
 
 interface Server {
   readonly follower: FollowedServer;
+  readonly copier: AwaitedRowCopier;
   /** The items in its last response; null while it is unreachable. */
   listedItems: ReadonlySet<string> | null;
 }
@@ -113,7 +115,7 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
         now(),
       );
     const others = allServers.filter((other) => other !== server).map(({ follower }) => follower.client);
-    for (const row of response.awaitedRows ?? []) void copyAwaitedRow(client, others, row);
+    server.copier.copy(client, others, response.awaitedRows ?? []);
     replicator.onPoll(client, response);
     writeState();
     if (hasRecovered) onReachable(name);
@@ -143,6 +145,7 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
   function follow(route: WebmailRoute, file: WebmailFile): void {
     const server: Server = {
       listedItems: null,
+      copier: new AwaitedRowCopier(),
       follower: followServer(route, file, {
         gateway,
         submissions,

@@ -1,7 +1,7 @@
 /** Replicates changes between the webmail servers, and tracks since when each has been behind. */
 
 import type { ReplicatedRow } from '#node/partners/webmail/protocol/link-port.ts';
-import type { AwaitedRow, PollResponse } from '#node/partners/webmail/protocol/poll.ts';
+import type { PollResponse } from '#node/partners/webmail/protocol/poll.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type ServerClient, ServerError } from './server-client.ts';
 
@@ -156,20 +156,6 @@ export function createReplicator(ports: {
       clearTimeout(timer);
     },
   };
-}
-
-/**
- * Copies a row that a user is waiting for, without regard to leases and pauses, and confirms it to its server once another
- * has it or all have failed. Never rejects: the user's wait has a limit, and the next replication copies the row anyway.
- */
-export async function copyAwaitedRow(
-  from: ServerClient,
-  others: readonly ServerClient[],
-  { id, key, row }: AwaitedRow,
-): Promise<void> {
-  const copies = others.map((to) => to.mergeRows({ body: { rows: [{ key, row }] } }));
-  await Promise.any(copies).catch(() => {});
-  await from.confirmAwaitedRow({ params: { id } }).catch(() => {});
 }
 
 interface CopyResult {

@@ -39,8 +39,8 @@ export interface Outbox {
   /** The submission has entered the mail pipeline. */
   markCollected(name: string): void;
   /**
-   * Resolves true once it has entered the mail pipeline, or false after a few seconds. Until then it may be on one disk only,
-   * even if a gateway has fetched it: a built-in server shares its gateway's machine.
+   * Resolves true once a gateway has finished importing it, or false after a few seconds. Until then it may be on one disk
+   * only, even if a gateway has fetched it: a built-in server shares its gateway's machine.
    */
   waitUntilCollected(name: string): Promise<boolean>;
   /** Records that a gateway is alive. */

@@ -69,20 +69,21 @@ describe('a change that a user waits for', () => {
     assert.deepEqual(first.awaitedRows.list(), []);
   });
 
-  for (const situation of ['there is no other server', 'the other server is stopped'])
-    it(`is confirmed without a copy if ${situation}`, async (t) => {
-      await second.stop();
-      if (situation === 'there is no other server') gateway.follow(await first.wayAs('one'));
-      else await followBoth();
-      await soon(arePolled(1));
-      const confirm = t.mock.method(first.awaitedRows, 'confirm');
-      await waitForCopy();
-      assert.notEqual(confirm.mock.callCount(), 0);
-    });
-
-  it('does not wait for ever for a gateway that confirms nothing', async () => {
+  it('is confirmed without a copy if there is no other server', async (t) => {
+    gateway.follow(await first.wayAs('one'));
+    await soon(arePolled(1));
+    const confirm = t.mock.method(first.awaitedRows, 'confirm');
     await waitForCopy();
-    assert.deepEqual(first.awaitedRows.list(), []);
+    assert.notEqual(confirm.mock.callCount(), 0);
+  });
+
+  it('is not confirmed if the other server is stopped, but the wait ends', async (t) => {
+    await second.stop();
+    await followBoth();
+    await soon(arePolled(1));
+    const confirm = t.mock.method(first.awaitedRows, 'confirm');
+    await waitForCopy();
+    assert.deepEqual([confirm.mock.callCount(), first.awaitedRows.list()], [0, []]);
   });
 });
 
