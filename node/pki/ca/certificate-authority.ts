@@ -64,12 +64,16 @@ export interface CertificateAuthority {
 export function createCertificateAuthority(ports: CaPorts, settings: CaSettings): CertificateAuthority {
   const inFlight = new Map<string, Promise<EnrolResult>>();
 
-  async function ensure(meta: CommandMeta): Promise<OwnCa> {
-    const ca = await ensureRootCa(ports, settings, meta);
-    // Start even if a due CRL cannot be signed or recorded now; `ensureCrl` is called periodically.
+  /** A new CA stands even if its CRL cannot be signed or recorded now; `ensureCrl` is called periodically. */
+  async function tryEnsureCrls(meta: CommandMeta): Promise<void> {
     await ensureCrls(ports, meta).catch((error: unknown) => {
       if (!isUnavailable(error)) throw error;
     });
+  }
+
+  async function ensure(meta: CommandMeta): Promise<OwnCa> {
+    const ca = await ensureRootCa(ports, settings, meta);
+    await tryEnsureCrls(meta);
     return ca;
   }
 
@@ -94,14 +98,14 @@ export function createCertificateAuthority(ports: CaPorts, settings: CaSettings)
     ensureCrl: (meta) => ensureCrls(ports, meta),
     async createIssuingCa(purpose, meta, options) {
       const created = await createIssuingCa(ports, settings, purpose, meta, options);
-      await ensureCrls(ports, meta);
+      await tryEnsureCrls(meta);
       return created;
     },
     requestUserCertificate: (user, meta) => requestUserCertificate(ports, settings, user, meta),
     requestCa: (meta) => requestCa(ports, settings, meta),
     async installCa(certificates, meta) {
       const installed = await installCa(ports, settings, certificates, meta);
-      if (installed.kind === 'done') await ensureCrls(ports, meta);
+      if (installed.kind === 'done') await tryEnsureCrls(meta);
       return installed;
     },
     rootKey: {

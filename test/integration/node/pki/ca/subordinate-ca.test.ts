@@ -17,6 +17,7 @@ import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { checkTrust } from '#node/formats/delivery-proof/verify-proof.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { latestCrl, readCa } from '#node/pki/ca/own-ca.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { opensslVerdict } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 import {
   meta,
@@ -114,8 +115,13 @@ describe("a CA under the company's root", () => {
   it('issues from then on, and trusting the company root covers it', async () => {
     const root = certificate('root.pem');
     const own = certificate('issuing.pem');
-    const installed = await ca().installCa([root, own], now());
+    // Its key is unavailable just then, as in an HSM that is down, so its first CRL comes later.
+    const sign = () => Promise.reject(new KeysError('unavailable', 'the HSM cannot be used'));
+    const withoutKey = { ...gateway.ports, keys: { ...gateway.ports.keys, sign } };
+    const installed = await createCertificateAuthority(withoutKey, SETTINGS).installCa([root, own], now());
     assert.deepEqual(installed, { kind: 'done', authorityId: 'people-2' });
+    assert.ok(!latestCrl((await readCa(gateway.ports, 'people-2'))!.state));
+    await ca().ensureCrl(now());
     const done = await ca().enrol({ address: 'alice@example.org', name: '' }, now());
     const sha256 = done.kind === 'done' ? done.smime.signature.certificate : assert.fail(done.refusal);
     const stored = await gateway.ports.ledger.readStream(certificateStream(sha256));
