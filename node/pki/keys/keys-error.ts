@@ -11,6 +11,9 @@ type KeysErrorCode =
 /** The end of an `unavailable` message when no gateway's token has the key, so that waiting will not help. */
 export const KEY_NOT_IN_HSM_MESSAGE = 'no gateway has a token with it';
 
+/** The start of an `unavailable` message when this gateway's token fails. */
+export const HSM_UNAVAILABLE_MESSAGE = 'the HSM cannot be used';
+
 export class KeysError extends Error {
   readonly code: KeysErrorCode;
   /** `message` is for operators and must not contain a secret or password. */

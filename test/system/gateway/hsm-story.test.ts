@@ -103,6 +103,10 @@ describe('a user whose signing key is in an HSM', () => {
       WAITS_MS,
       () => gateway.output(),
     );
+    await assert.rejects(
+      gateway.admin.mutate('authorities.requestAuthority', { reason: 'test' }),
+      /The HSM is unavailable/,
+    );
     // Mail that needs no HSM key is not affected.
     const plain = `From: ${bob}\r\nTo: ${alice}\r\nSubject: plain\r\nMessage-ID: <p@partner.example>\r\nDate: Mon, 23 Nov 2026 10:00:00 +0000\r\n\r\nhello\r\n`;
     await submit(gateway.outsidePort, { from: bob, to: [alice], mail: plain });

@@ -6,6 +6,7 @@
 import { isMajorityMissing } from '#consensus/event-log.ts';
 import type { Decider } from '#domain/kernel/decider.ts';
 import type { Setting } from '#domain/kernel/setting.ts';
+import { HSM_UNAVAILABLE_MESSAGE } from '#node/pki/keys/keys-error.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { execute, isOutcomeUnknown } from '#node/storage/ledger/execute.ts';
@@ -170,6 +171,8 @@ function toKnownRefusal(error: Error & { code?: string }): Error {
     case 'unavailable':
       if (MISSING_KEY_TEXTS.some((text) => error.message.includes(text)))
         return new AdminRefusal('unavailable', 'hsm.keyLost');
+      if (error.message.includes(HSM_UNAVAILABLE_MESSAGE))
+        return new AdminRefusal('unavailable', 'hsm.unavailable');
       return new AdminRefusal('unavailable', 'general.processNotResponding');
     case 'version-conflict':
       return new AdminRefusal('conflict', 'general.changed');

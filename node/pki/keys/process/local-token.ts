@@ -1,7 +1,7 @@
 /** Operations on a key in this gateway's own token, with the token's errors as those of the `keys` process. */
 import { createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
-import { KeysError } from '#node/pki/keys/keys-error.ts';
+import { HSM_UNAVAILABLE_MESSAGE, KeysError } from '#node/pki/keys/keys-error.ts';
 import type { HsmKeyTestResult } from '#node/pki/keys/port.ts';
 import { holdsKey, type KeyOperation } from './hsm-proof.ts';
 
@@ -59,7 +59,7 @@ export function rethrowAsKeysError({ code, message }: Error & { readonly code?: 
     case 'not-supported':
       throw new KeysError('wrong-key-type', message);
     default:
-      throw new KeysError('unavailable', `the HSM cannot be used: ${message}`);
+      throw new KeysError('unavailable', `${HSM_UNAVAILABLE_MESSAGE}: ${message}`);
   }
 }
 
