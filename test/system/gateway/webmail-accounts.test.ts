@@ -42,8 +42,11 @@ describe('webmail accounts', () => {
 
   async function choose(visitor: Visitor): Promise<void> {
     const token = await visitor.token('/password');
-    const changed = await visitor.post('/password', { token, password: CHOSEN, again: CHOSEN });
+    const submit = (password: string) => visitor.post('/password', { token, password, again: password });
+    const changed = await submit(CHOSEN);
     assert.equal(changed.status, 303, await changed.text());
+    assert.equal((await submit(CHOSEN)).status, 303, 'the same form again, as after a reload');
+    assert.equal((await submit(`${CHOSEN} too`)).status, 422, 'another password needs the current one');
   }
   const inboxHas = async (visitor: Visitor, subject: string): Promise<boolean> =>
     (await (await visitor.get('/inbox')).text()).includes(subject);

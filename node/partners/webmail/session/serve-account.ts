@@ -98,9 +98,11 @@ export function servePassword(app: FastifyInstance, session: Session): void {
     const fields = readVerifiedForm(request, session);
     if (!fields) return reply.code(403).send();
     // Require the current password, so that someone who finds an unlocked phone cannot take over the mailbox.
-    const isOwner = session.mustChangePassword || (await session.verifyPassword(fields.get('current') ?? ''));
-    if (!isOwner) return show(request, reply, null, true);
     const password = fields.get('password') ?? '';
+    // The form for a first password has no such field. If it is submitted again, that password is the current one.
+    const current = fields.get('current') ?? password;
+    const isOwner = session.mustChangePassword || (await session.verifyPassword(current));
+    if (!isOwner) return show(request, reply, null, true);
     const problem = await checkNewPassword(password, fields.get('again') ?? '');
     if (problem) return show(request, reply, problem);
     const isAwaitingMail =

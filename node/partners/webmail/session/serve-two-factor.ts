@@ -175,6 +175,8 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
   const secret = newTotpSecret();
   const relyingParty = ({ host }: FastifyRequest) => toRelyingParty(siteUrlForHost(config.shared, host));
   let challenge = randomBytes(32).toString('base64url');
+  /** The latest from this session, for a browser that has missed the response and submits the form again. */
+  let recoveryCodes: readonly string[] | null = null;
 
   function show(request: FastifyRequest, reply: FastifyReply, hasFailed: boolean): FastifyReply {
     const factor = session.getSecondFactor();
@@ -204,9 +206,13 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
 
   async function saveWithNewCodes(request: FastifyRequest, reply: FastifyReply, factor: SecondFactor) {
     const { codes, digests } = newRecoveryCodes();
+    recoveryCodes = codes;
     await session.setSecondFactor({ ...factor, recovery: digests });
-    return sendPage(reply, 200, recoveryPage(session.buildPageContext(request, null), codes));
+    return showCodes(request, reply, codes);
   }
+
+  const showCodes = (request: FastifyRequest, reply: FastifyReply, codes: readonly string[]): FastifyReply =>
+    sendPage(reply, 200, recoveryPage(session.buildPageContext(request, null), codes));
 
   async function showApp(
     request: FastifyRequest,
@@ -228,7 +234,8 @@ function serveFactorChanges(app: FastifyInstance, session: Session): void {
     const form = readVerifiedForm(request, session);
     if (!form) return reply.code(403).send();
     const factor = session.getSecondFactor();
-    if (factor.app) return reply.redirect('./second', 303);
+    if (factor.app)
+      return recoveryCodes ? showCodes(request, reply, recoveryCodes) : reply.redirect('./second', 303);
     const atMs = Date.now() + config.clockLagMs;
     const usedStep = findTotpStep(secret, form.get('code') ?? '', 0, atMs);
     if (usedStep === null) return showApp(request, reply, true);

@@ -161,6 +161,8 @@ describe('signing in to webmail', () => {
     const [recovery = ''] = [...shown.matchAll(/<code>([0-9a-z-]{34})<\/code>/g)].map(
       ([, code]) => code ?? '',
     );
+    const repeated = await visitor.post('/account/app', { token, code: totpCode(secret, step) });
+    assert.ok((await repeated.text()).includes(`<code>${recovery}</code>`), 'a reload shows the same codes');
     const second = visitorAt(stage.url);
     assert.equal((await second.signIn(ADDRESS, PASSWORD)).headers.get('location'), './second');
     assert.equal((await second.get('/inbox')).headers.get('location'), './second');
