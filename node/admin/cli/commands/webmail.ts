@@ -384,8 +384,7 @@ function describeHealth({ name, health }: Server, servers: readonly Server[]): s
   if (health === null) return 'just added';
   const { problem, behindSinceMs } = health;
   if (problem !== null) return `${problem.text} (since ${formatTime(problem.sinceMs)})`;
-  if (behindSinceMs !== null)
-    return `missing messages from another server since ${formatTime(behindSinceMs)}`;
+  if (behindSinceMs !== null) return `out of sync with another server since ${formatTime(behindSinceMs)}`;
   const others = servers.filter((other) => other.name !== name && other.health?.problem === null);
   if (others.length === 0) return 'ok';
   return others.every((other) => health.hasAllOf?.includes(other.name))
