@@ -159,7 +159,7 @@ export function createMailboxCalls(
       await updateOwner({
         second: { sealed, publicKey: record?.publicKey ?? '', atMs, afterRemoval: twoFactorRemovalVersion },
       });
-      if (session.state === 'open') await waitForCopy();
+      await waitForCopy(); // Also for a used code, which would otherwise work again.
     },
     async listSignIns() {
       const rows = (await store.getMailbox(mailbox))?.owner?.signIns ?? [];

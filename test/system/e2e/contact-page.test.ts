@@ -119,6 +119,9 @@ describe('writing first', () => {
     await page.getByRole('button', { name: 'Send', exact: true }).click();
     await page.getByText('Your message has been sent').waitFor();
     await look('contact-sent');
+    await page.goto(`${page.url()}?pending`);
+    await page.getByText('Your message is on its way').waitFor();
+    await look('contact-pending');
 
     received = await arrival(office, /^Subject: My inheritance/m);
     assert.equal(received.sender, mia);

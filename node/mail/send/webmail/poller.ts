@@ -52,6 +52,8 @@ interface Server {
   readonly copier: AwaitedRowCopier;
   /** The items in its last response; null while it is unreachable. */
   listedItems: ReadonlySet<string> | null;
+  /** Null until it has responded. */
+  respondedAtMs: number | null;
 }
 
 export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPoller> {
@@ -94,6 +96,7 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
     const hasRecovered = server.listedItems === null;
     const previous = states.get(name);
     server.listedItems = new Set(response.posts.map((submission) => submission.name));
+    server.respondedAtMs = now();
     const { freeBytes, freeBytesMin } = response.counts;
     const problem = detectProblem(response);
     const isOngoing = problem && previous?.problem?.kind === problem.kind;
@@ -114,7 +117,10 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
         (submission) => allServers.some(({ listedItems }) => listedItems?.has(submission)),
         now(),
       );
-    const others = allServers.filter((other) => other !== server).map(({ follower }) => follower.client);
+    // Like senders of mail, users do not wait for a machine that is known to be down.
+    const others = allServers
+      .map(({ follower }) => follower.client)
+      .filter((other) => other !== client && states.get(other.route.name)?.problem?.kind !== 'away');
     server.copier.copy(client, others, response.awaitedRows ?? []);
     replicator.onPoll(client, response);
     writeState();
@@ -127,13 +133,11 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
     const isNew = previous?.problem?.kind !== kind;
     if (isNew) log.warn({ server: name, error: message }, 'webmail server');
     const sinceMs = isNew ? now() : (previous?.problem?.sinceMs ?? now());
-    // A healthy server's polls are not written to the file, so it was last seen just now.
-    const seenAtMs = server.listedItems === null ? (previous?.seenAtMs ?? null) : now();
     const problem = { kind, text: message, sinceMs };
     states.set(name, {
       name,
       problem,
-      seenAtMs,
+      seenAtMs: server.respondedAtMs, // A healthy server's polls are not written to the file.
       counts: previous?.counts ?? null,
       features: previous?.features,
     });
@@ -145,6 +149,7 @@ export async function startWebmailPoller(ports: PollerPorts): Promise<WebmailPol
   function follow(route: WebmailRoute, file: WebmailFile): void {
     const server: Server = {
       listedItems: null,
+      respondedAtMs: null,
       copier: new AwaitedRowCopier(),
       follower: followServer(route, file, {
         gateway,

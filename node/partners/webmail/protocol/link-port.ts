@@ -82,7 +82,7 @@ export interface LinkPort {
   };
   /** Returns the keys of the rows whose content is needed. */
   mergeRows(request: { body: { rows: readonly ReplicatedRow[] } }): { wanted: readonly string[] };
-  /** Another server has this row of a poll's `awaitedRows`, or there is no other. */
+  /** Another server has this row of a poll's `awaitedRows`, or no other is up. */
   confirmAwaitedRow(request: { params: { id: string } }): void;
   getItem(request: { params: ItemName }): SealedContent;
   /** `row` is JSON. */

@@ -44,7 +44,8 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
   const { parent, formToken, config } = session;
   const challenge = randomBytes(32).toString('base64url');
   let attempts = 0;
-  let isSignedIn = false;
+  /** Set once a factor is verified. A double click or a reload waits for it too. */
+  let signingIn: Promise<void> | null = null;
   /** `isDelayed`: no gateway was connected, so the email is delayed. */
   let emailedCode: { readonly code: string; readonly atMs: number; readonly isDelayed: boolean } | null =
     null;
@@ -108,23 +109,31 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
     return timingSafeEqual(digits, Buffer.from(emailedCode.code));
   }
 
+  async function completeSignIn(factor: SecondFactor): Promise<void> {
+    if (factor !== session.getSecondFactor()) await session.setSecondFactor(factor);
+    await hooks.onVerified();
+  }
+
+  async function redirectWhenSignedIn(reply: FastifyReply): Promise<FastifyReply> {
+    await signingIn;
+    return reply.redirect(`./${hooks.getNextPath()}`, 303);
+  }
+
   app.get('/second', (request, reply) =>
-    isSignedIn ? reply.redirect(`./${hooks.getNextPath()}`, 303) : show(request, reply, false),
+    signingIn ? redirectWhenSignedIn(reply) : show(request, reply, false),
   );
 
   app.post('/second', async (request, reply) => {
     const form = readVerifiedForm(request, session);
     if (!form) return reply.code(403).send();
-    if (isSignedIn) return reply.redirect(`./${hooks.getNextPath()}`, 303);
+    if (signingIn) return redirectWhenSignedIn(reply);
     // Count the attempt before checking it, so that concurrent attempts gain nothing.
     attempts += 1;
     if (attempts > ATTEMPTS_MAX) return reply.code(403).send();
     const factor = verifyFactor(form, request.host);
     if (factor !== null) {
-      isSignedIn = true;
-      if (factor !== session.getSecondFactor()) await session.setSecondFactor(factor);
-      await hooks.onVerified();
-      return reply.redirect(`./${hooks.getNextPath()}`, 303);
+      signingIn = completeSignIn(factor);
+      return redirectWhenSignedIn(reply);
     }
     await parent.recordWrongCode({});
     if (attempts < ATTEMPTS_MAX) return show(request, reply, true);

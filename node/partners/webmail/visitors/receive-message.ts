@@ -40,7 +40,7 @@ export interface VisitorFormContext {
 type Admission = ResultOf<typeof ADMIT_MESSAGE>;
 
 /** `admission` is the gateway's response, if the upload got that far. */
-type ReceiveResult = UploadResult & { readonly admission: Admission | null };
+type ReceiveResult = UploadResult & { readonly admission: Admission | null; readonly isCollected?: boolean };
 
 interface SpoolFolder {
   readonly path: string;
@@ -139,8 +139,8 @@ export function createMessageReceiver(
     });
     if (uploaded.kind === 'refused') return { ...uploaded, admission };
     try {
-      await parent.sendForVisitor({ folder: folder.path, upload: uploadId, id });
-      return { ...uploaded, admission };
+      const isCollected = await parent.sendForVisitor({ folder: folder.path, upload: uploadId, id });
+      return { ...uploaded, admission, isCollected };
     } catch {
       return { ...uploaded, kind: 'refused', problem: 'unavailableText', admission };
     }

@@ -7,7 +7,7 @@ import type { PageContext } from '#node/partners/page-kit/frame.ts';
 import { createCookieWriter, getCookie, sendPage } from '#node/partners/page-kit/http.ts';
 import { formatWait } from '#node/partners/page-kit/texts.ts';
 import { CHECK_CONTACT_CODE, SEND_CONTACT_CODE } from '#node/partners/webmail/protocol/visitor-requests.ts';
-import type { ServeForm } from './serve-form.ts';
+import { isPending, type ServeForm } from './serve-form.ts';
 import { visitorTexts } from './texts.ts';
 import { codePage, problemPage, sentPage, startPage } from './visitor-pages.ts';
 import type { VisitorSite } from './visitor-site.ts';
@@ -128,8 +128,8 @@ export function serveContact(app: FastifyInstance, site: VisitorSite, serveForm:
   route('POST', '', sendCode);
   route('GET', '/code', serveCode);
   route('POST', '/code', serveCode);
-  route('GET', '/sent', ({ reply, context, path }) =>
-    sendPage(reply, 200, sentPage(context, { path: `${path}/write`, startPath: path })),
+  route('GET', '/sent', ({ request, reply, context, path }) =>
+    sendPage(reply, 200, sentPage(context, { path: `${path}/write`, startPath: path }, isPending(request))),
   );
   route('POST', '/sign-out', ({ reply, context, path }) => {
     remove(reply, ticketCookie);

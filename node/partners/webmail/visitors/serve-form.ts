@@ -32,6 +32,9 @@ export interface FormTarget {
   readonly domain?: string;
 }
 
+/** For the page at `sentPath`: no gateway had collected the message yet. */
+export const isPending = ({ query }: FastifyRequest): boolean => Object.hasOwn(query as object, 'pending');
+
 export type ServeForm = (
   request: FastifyRequest,
   reply: FastifyReply,
@@ -101,7 +104,11 @@ export function createFormHandler(site: VisitorSite): ServeForm {
     const received = await receive(request, formContext);
     if (received === null)
       return show(503, await readFormFields(request), problemText(language, 'unavailableText', limits));
-    if (received.kind === 'stored') return reply.redirect(`${context.root}${target.sentPath}`, 303);
+    if (received.kind === 'stored')
+      return reply.redirect(
+        `${context.root}${target.sentPath}${received.isCollected ? '' : '?pending'}`,
+        303,
+      );
     const { admission, problem, fields, message } = received;
     if (admission?.kind === 'limited') return show(429, fields, problemText(language, admission, limits));
     if (admission?.kind === 'closed') return sendClosed(formRequest, admission.domain, message);

@@ -4,7 +4,7 @@ import { acceptForms, sendPage } from '#node/partners/page-kit/http.ts';
 import { UPLOAD_TOKEN } from '#node/partners/webmail/protocol/visitor-links.ts';
 import { MANAGE_UPLOAD_LINK, VERIFY_VISITOR_PASS } from '#node/partners/webmail/protocol/visitor-requests.ts';
 import { serveContact } from './serve-contact.ts';
-import { createFormHandler } from './serve-form.ts';
+import { createFormHandler, isPending } from './serve-form.ts';
 import { problemPage, revokePage, sentPage } from './visitor-pages.ts';
 import { createVisitorSite, type FrontEndDependencies, type VisitorSite } from './visitor-site.ts';
 
@@ -38,7 +38,7 @@ export function serveVisitors(root: FastifyInstance, dependencies: FrontEndDepen
         : null;
       const domain = validatedPass?.kind === 'open' ? validatedPass.to : validatedPass?.domain;
       const context = await site.loadPageContext(request, `${path}/sent`, domain);
-      return sendPage(reply, 200, sentPage(context, { path, startPath: null }));
+      return sendPage(reply, 200, sentPage(context, { path, startPath: null }, isPending(request)));
     });
     app.route({
       method: ['GET', 'POST'],

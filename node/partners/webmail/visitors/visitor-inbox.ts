@@ -18,12 +18,12 @@ export interface VisitorCalls {
   /** Returns the path of a new folder for the caller's uploads. */
   createVisitorFolder(params: Record<never, never>): string;
   hasRoomForVisitor(params: { readonly sizeBytes: number }): boolean;
-  /** Idempotent by `id`. Stores the message durably, and waits a few seconds for a gateway to collect it. */
+  /** Idempotent by `id`. Stores the message durably. Returns whether a gateway has collected it within a few seconds. */
   sendForVisitor(params: {
     readonly folder: string;
     readonly upload: string;
     readonly id: string;
-  }): Promise<void>;
+  }): Promise<boolean>;
 }
 
 /** Emptied with its parent when the server starts. */
@@ -52,7 +52,7 @@ export function createVisitorInbox(
       if (submitted.has(id)) rmSync(path);
       else outbox.put(name, path);
       submitted.set(id, true);
-      await outbox.waitUntilCollected(name);
+      return outbox.waitUntilCollected(name);
     },
   };
 }

@@ -116,6 +116,7 @@ ${composeForm(context, form.limits, {
 export function sentPage(
   context: PageContext,
   { path, startPath }: Pick<WriteForm, 'path' | 'startPath'>,
+  isPending: boolean,
 ): string {
   const t = visitorTexts(context.language);
   const { root } = context;
@@ -124,7 +125,7 @@ export function sentPage(
   return page(
     context,
     t('contact.sentTitle'),
-    html`<p class="success" role="status">${t('contact.sent')}</p>
+    html`<p class="success" role="status">${t(isPending ? 'contact.pending' : 'contact.sent')}</p>
 <div class="ways">${writeAgainLink}${startPath !== null && signOut}</div>`,
   );
 }

@@ -34,6 +34,8 @@ const followBoth = async (): Promise<void> =>
 const soon = (holds: () => boolean | Promise<boolean>): Promise<void> =>
   until(holds, SOON_MS, () => JSON.stringify(gateway.state()));
 
+const stateOf = (server: string) => gateway.state().servers.find(({ name }) => name === server);
+
 /** The complete state of the mailbox, with rows by name. */
 async function stand(store: MailboxStore): Promise<object> {
   const items = await store.listItems(MAILBOX);
@@ -69,18 +71,20 @@ describe('a change that a user waits for', () => {
     assert.deepEqual(first.awaitedRows.list(), []);
   });
 
-  it('is confirmed without a copy if there is no other server', async (t) => {
-    gateway.follow(await first.wayAs('one'));
+  it('is confirmed without a copy if the other server is known to be down', async (t) => {
+    await second.stop();
+    await followBoth();
     await soon(arePolled(1));
+    await soon(() => stateOf('two')?.problem?.kind === 'away');
     const confirm = t.mock.method(first.awaitedRows, 'confirm');
     await waitForCopy();
     assert.notEqual(confirm.mock.callCount(), 0);
   });
 
-  it('is not confirmed if the other server is stopped, but the wait ends', async (t) => {
-    await second.stop();
+  it('is not confirmed if the copy fails, but the wait ends', async (t) => {
+    t.mock.method(second.store, 'mergeMailbox', () => Promise.reject(new Error('I/O error')));
     await followBoth();
-    await soon(arePolled(1));
+    await soon(arePolled(2));
     const confirm = t.mock.method(first.awaitedRows, 'confirm');
     await waitForCopy();
     assert.deepEqual([confirm.mock.callCount(), first.awaitedRows.list()], [0, []]);

@@ -105,4 +105,8 @@ it('a new password or second factor is confirmed only once another server has it
 
   await calls.saveSecondFactor({ sealed: 'factor' });
   assert.equal(copies[1]?.row.owner?.second?.sealed, 'factor');
+
+  session.state = 'authenticating';
+  await calls.saveSecondFactor({ sealed: 'with a used code' });
+  assert.equal(copies[2]?.row.owner?.second?.sealed, 'with a used code');
 });
