@@ -13,7 +13,7 @@ export async function isOffered(page: Page, member: string, action: string): Pro
   await openMenu(page, member);
   await page.getByRole('menu').waitFor();
   const count = await page.getByRole('menuitem', { name: action }).count();
-  await page.keyboard.press('Escape');
+  await page.getByRole('menu').press('Escape'); // A dialog that has just closed may have taken the focus back.
   await page.getByRole('menu').waitFor({ state: 'detached' });
   return count > 0;
 }

@@ -242,7 +242,7 @@ describe('a proof of delivery', () => {
     relay.script = { on: (line) => (line.startsWith('RCPT') ? '451 4.2.0 not now' : undefined) };
     const to = ['lea@relayed.example', 'typo@relayed.example'];
     const { id, spoolId } = await send('{proof} {secure} Results', to);
-    await awaitTrace(spoolId, /not now.*not now/s);
+    await awaitTrace(spoolId, /(?:notification by email \(deferred\).*){2}/s);
     const retriedAt = new Date().toISOString();
     relay.script = { on: (line) => (line.includes('typo@') ? '550 5.1.1 unknown' : undefined) };
     await expectSuccess(run('queue', 'retry', '--domain', 'relayed.example', '--reason', 'test'));

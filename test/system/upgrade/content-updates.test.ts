@@ -32,6 +32,7 @@ const OTHER_MAIL = 'Other mail';
 let gateway: Gateway;
 let run: Cli;
 const spoolIds: string[] = [];
+let messageCount = 0;
 
 /** A blank page of one shade of grey. At this size, a picture is unreadable with or without OCR. */
 function pageSizedPng(shade: number): Buffer {
@@ -54,9 +55,10 @@ function pageSizedPng(shade: number): Buffer {
 const LOGO = pageSizedPng(200);
 const SCAN = pageSizedPng(250);
 
+/** Each has its own subject, because one that the gateway has hidden keeps later messages encrypted. */
 const message = (text: string, ...pictures: Buffer[]): string =>
   [
-    `From: ${ALICE}\r\nTo: ${BOB}\r\nSubject: Hello\r\nMIME-Version: 1.0\r\nContent-Type: multipart/related; boundary=b\r\n`,
+    `From: ${ALICE}\r\nTo: ${BOB}\r\nSubject: Hello ${++messageCount}.\r\nMIME-Version: 1.0\r\nContent-Type: multipart/related; boundary=b\r\n`,
     `--b\r\nContent-Type: text/plain\r\n\r\n${text}`,
     ...pictures.map(
       (picture, index) =>
