@@ -55,6 +55,7 @@ import { ACCESS_RULES, adminRouter } from './admin-router.ts';
 import { serveAdminUi } from './admin-ui.ts';
 import { createSessionCookie, type SessionCookie } from './api/session-cookie.ts';
 import { serveHealth } from './health.ts';
+import { OpenChanges } from './open-changes.ts';
 
 const REQUEST_TIMEOUT_MS = 30_000; // Allows a 10 MB import over a slow link.
 const USER_CHARS_MAX = 80; // For two system user names; Linux allows 32 for each.
@@ -129,6 +130,8 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
     warn,
   );
   const api = { ...deps, signIn, log, warn, drill: createDrillResponder(settings.node, layout, log) };
+  const openChanges = new OpenChanges();
+  openChanges.watch(browserApp);
   serveApi(browserApp, cookies, api, rateLimiter);
   serveRestApi(browserApp, {
     access: ACCESS_RULES,
@@ -164,6 +167,7 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
   browserApp.addHook('preClose', async () => connections.closeAll());
 
   const socketApp = fastify(buildAppOptions([]));
+  openChanges.watch(socketApp);
   serveApi(socketApp, createSocketAuth(signIn), api, () => 0);
   await socketApp.ready();
   const socket = await listenOnUnixSocket(layout.webSocket, {
@@ -192,6 +196,7 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
     reload: certificate.reload,
     async stop() {
       certificate.stop();
+      await openChanges.waitForResponses();
       await Promise.all([browserApp.close(), socket.close()]);
       await socketApp.close();
     },

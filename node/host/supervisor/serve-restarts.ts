@@ -23,7 +23,7 @@ import type {
   SupervisorPort,
 } from './supervisor-client.ts';
 
-const RESPONSE_GRACE_MS = 1000; // Lets `web` record the action and respond to the browser before it is stopped.
+const RESPONSE_GRACE_MS = 1000; // Lets `web` record the action before it is stopped. It then finishes its open changes.
 
 interface Selection {
   /** To be restarted, started or stopped. */
