@@ -65,7 +65,9 @@ module.exports = {
       name: 'receive-and-send-have-no-keys',
       severity: 'error',
       from: { path: '^node/mail/(receive|send|smtp-client|routing)/' },
-      to: { path: '^node/(pki/keys|storage/ledger|mail/protect|admin|formats/crypto)/' },
+      to: {
+        path: '^node/(pki/keys|storage/ledger|mail/(protect|pipeline|notices|offline)|admin|formats/crypto)/',
+      },
     },
     {
       name: 'not-to-dev-dep',

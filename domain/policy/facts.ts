@@ -38,7 +38,7 @@ export interface SensitivityLabel {
   readonly name: string;
 }
 
-/** A user's directory data (node/mail/protect/directory/user-directory.ts). */
+/** A user's directory data (node/mail/directory/user-directory.ts). */
 export interface UserFacts {
   /** Values by attribute name, such as `department`. The names are those of domain/users/attribute-names.ts. */
   readonly attributes: Readonly<Record<string, readonly string[]>>;

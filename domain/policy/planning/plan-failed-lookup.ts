@@ -2,7 +2,7 @@
  * The plan for a recipient after a key or revocation lookup has failed. Pure.
  *
  * The plan without the key is compared with the plan that the key would have given. If the first protects as well, the failure
- * does not matter. Otherwise the message waits (node/mail/protect/pipeline/plan/pending-lookups.ts), and then follows the plan without the
+ * does not matter. Otherwise the message waits (node/mail/pipeline/plan/pending-lookups.ts), and then follows the plan without the
  * key, with one exception: it is bounced instead of being sent unencrypted.
  */
 

@@ -145,9 +145,9 @@ import type { createClusterClient } from '#node/cluster/administration/client.ts
 import type { createPeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import type { OcrCalls } from '#node/formats/inspection/ocr-state.ts';
 import { createInstaller } from '#node/host/upgrade/installer.ts';
-import type { ArchiveClient } from '#node/mail/protect/archive/archive-calls.ts';
-import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
-import { createDryRunLookups } from '#node/mail/protect/dry-run/dry-run-lookups.ts';
+import { createDirectoryCache } from '#node/mail/directory/directory-cache.ts';
+import { createDryRunLookups } from '#node/mail/pipeline/dry-run/dry-run-lookups.ts';
+import type { ArchiveClient } from '#node/mail/protect/spool/archive-calls.ts';
 import { createTlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';

@@ -45,7 +45,7 @@ import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.
 import {
   createQuarantineClient,
   createSystemQueueClient,
-} from '#node/mail/protect/quarantine/quarantine-client.ts';
+} from '#node/mail/protect/port/quarantine-client.ts';
 import { createPublicKeysBackend } from '#node/partners/key-server/backend/public-keys.ts';
 import { createPublishedCas } from '#node/partners/key-server/backend/published-authorities.ts';
 import { servePublicKeys } from '#node/partners/key-server/backend/server.ts';

@@ -1,6 +1,6 @@
 /**
  * Administration of webmail accounts. Each change is an event with a reason. The `protect` process
- * (node/mail/protect/webmail) then updates the webmail servers, even those that are currently unreachable, and notifies
+ * (node/mail/protect/partners/webmail) then updates the webmail servers, even those that are currently unreachable, and notifies
  * the user. If an address has several accounts, each change applies to all of them.
  *
  * `address` is canonical, and `meta.reason` is not empty. All functions reject with the errors of the event log and of

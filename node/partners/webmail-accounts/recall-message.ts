@@ -1,6 +1,6 @@
 /**
  * Recalls a webmail message, withdraws access to it or sets its expiry. The request reaches the webmail servers through
- * the queue; once all have responded, the sender is notified of the result (node/mail/protect/webmail/notify-sender.ts).
+ * the queue; once all have responded, the sender is notified of the result (node/mail/protect/partners/webmail/notify-sender.ts).
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';

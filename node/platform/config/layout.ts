@@ -97,7 +97,7 @@ function buildPaths(root: string) {
     receiveConnectionRules: path('spool', 'receive-door.json'),
     /** Exists in a cluster, where those files can be out of date. Written by `protect`. */
     policyLeaseFile: path('spool', 'receive-policy-until'),
-    /** Served by `protect`: tells `receive` when those files expire (node/mail/protect/receive-config/policy-lease.ts). */
+    /** Served by `protect`: tells `receive` when those files expire (node/mail/protect/publishing/policy-lease.ts). */
     policyLeaseSocket: path('run', 'policy-until.sock'),
     /** Devices that may authenticate. Written by `protect`, read by `receive`. */
     receiveDevices: path('spool', 'receive-devices.json'),

@@ -2,7 +2,7 @@
  * Loads a function's module on its first call, for large code that many gateways never use.
  *
  * If the module cannot be read, as during an upgrade, the call rejects with the code `unavailable` and the next call
- * tries again. A message waits in that case (node/mail/protect/workers/fault.ts).
+ * tries again. A message waits in that case (node/mail/workers/fault.ts).
  */
 export function lazy<Params extends unknown[], Result>(
   load: () => Promise<(...params: Params) => Result>,

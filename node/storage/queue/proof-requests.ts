@@ -18,7 +18,7 @@ type Folders = Pick<Layout, 'queueReports' | 'spoolPublicKey'>;
 
 /** A storage format, so fields may only be added. */
 export interface ProofRequest {
-  /** As the pipeline sealed it (node/mail/protect/pipeline/content/sealed-evidence.ts). */
+  /** As the pipeline sealed it (node/mail/pipeline/content/sealed-evidence.ts). */
   readonly evidence: string;
   /** All recipients of the copy, including those without a proof, whom the reply may name. */
   readonly recipients: readonly string[];

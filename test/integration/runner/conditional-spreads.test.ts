@@ -61,7 +61,7 @@ it('a misspelt optional field does not compile', () => {
   const typos = [
     { path: 'domain/policy/planning/plan-pass.ts', field: 'toClient', typo: 'toClinet' },
     {
-      path: 'node/mail/protect/pipeline/classify/gather-facts.ts',
+      path: 'node/mail/pipeline/classify/gather-facts.ts',
       field: 'allowedMethods',
       typo: 'alowedMethods',
     },

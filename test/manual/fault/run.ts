@@ -34,7 +34,7 @@ const FUZZED = [
   'test/unit/domain/policy/content-rules.test.ts',
   'test/unit/domain/policy/rules/combine-rules.test.ts',
   'test/unit/domain/policy/never-unencrypted.test.ts',
-  'test/integration/node/mail/protect/never-unencrypted.test.ts',
+  'test/integration/node/mail/pipeline/never-unencrypted.test.ts',
 ];
 const SIMULATED_RUNS = 10_000;
 

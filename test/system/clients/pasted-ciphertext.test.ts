@@ -1,7 +1,7 @@
 /** What Thunderbird shows and quotes of content that was decrypted beside other content, with its most permissive settings. */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import { withConversionNotice } from '#node/mail/protect/pipeline/rewrite/body-notices.ts';
+import { withConversionNotice } from '#node/mail/pipeline/rewrite/body-notices.ts';
 import {
   bob,
   mailOf,
@@ -9,7 +9,7 @@ import {
   type OpeningStage,
   openingStage,
   pgpEncrypted,
-} from '#test/integration/node/mail/protect/opening-stage.ts';
+} from '#test/integration/node/mail/pipeline/opening-stage.ts';
 import { startThunderbird, type Thunderbird } from '#test/support/clients/thunderbird.ts';
 import { type MailCatcher, mailCatcher } from '#test/support/gateway/mail-catcher.ts';
 import { readByPython } from '#test/support/mail-reader.ts';

@@ -1,8 +1,8 @@
 /** The TLS policy for a domain and the results of outgoing TLS, in a real browser. */
 
 import { after, before, describe, it } from 'node:test';
-import { writeTlsReport } from '#node/mail/protect/tls-received/report-folder.ts';
 import { openTlsStatistics } from '#node/mail/send/tls/tls-statistics.ts';
+import { writeTlsReport } from '#node/mail/tls-reports/report-folder.ts';
 import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 

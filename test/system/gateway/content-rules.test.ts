@@ -18,7 +18,7 @@ import type {
   RuleHits,
 } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
-import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
+import { parseContent } from '#node/mail/pipeline/content/content.ts';
 import { opensslPartner } from '#test/support/gateway/openssl.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';

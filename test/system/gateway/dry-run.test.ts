@@ -9,7 +9,7 @@ import type { Action } from '#domain/policy/actions.ts';
 import type { Condition } from '#domain/policy/conditions/condition.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
-import type { DryRunMail } from '#node/mail/protect/dry-run/described-mail.ts';
+import type { DryRunMail } from '#node/mail/pipeline/dry-run/described-mail.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';

@@ -29,7 +29,7 @@ import {
   type Sample,
   SUBJECT,
   sieveReply,
-} from '#test/support/node/mail/protect/automatic-messages.ts';
+} from '#test/support/node/mail/pipeline/automatic-messages.ts';
 import { type Postfix, postfix } from '#test/support/node/mail/send/real-servers.ts';
 
 const ALICE = 'alice@example.org';

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { reportDelayMs } from '#node/mail/protect/tls-reports/send-reports.ts';
+import { reportDelayMs } from '#node/mail/tls-reports/send-reports.ts';
 import {
   type DayResults,
   dayBounds,

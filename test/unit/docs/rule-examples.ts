@@ -7,11 +7,11 @@ import { CONDITION_KINDS, type Condition } from '#domain/policy/conditions/condi
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 import { dryRunMessage } from '#node/admin/features/policy/rules/dry-run-message.ts';
 import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
-import type { DryRunMail } from '#node/mail/protect/dry-run/described-mail.ts';
-import type { CallMain, FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain, FactsRequest } from '#node/mail/pipeline/contracts/requests.ts';
+import type { DryRunMail } from '#node/mail/pipeline/dry-run/described-mail.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';
-import { factsAbout } from '#test/support/node/mail/protect/known-users.ts';
+import { factsAbout } from '#test/support/node/mail/pipeline/known-users.ts';
 
 interface Example {
   readonly line: number;

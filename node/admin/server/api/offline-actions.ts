@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isMajorityMissing } from '#consensus/event-log.ts';
 import type { Decider } from '#domain/kernel/decider.ts';
-import type { OfflineActionCalls } from '#node/mail/protect/offline/action-calls.ts';
+import type { OfflineActionCalls } from '#node/mail/offline/action-calls.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type Actor, AdminRefusal } from './admin-request.ts';
 import type { PlainTextCode } from './refusal-text.ts';

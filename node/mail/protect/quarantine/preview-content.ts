@@ -17,8 +17,8 @@ import {
 import { readPartText } from '#domain/partners/pdf/message-content.ts';
 import { writeHtmlText } from '#node/formats/documents/html-text.ts';
 import { FILE_BYTES_MAX } from '#node/formats/inspection/limits.ts';
-import type { MailContent } from '../pipeline/content/content.ts';
-import { detectPartProtection, isTextFile } from '../pipeline/content/protected-part.ts';
+import type { MailContent } from '#node/mail/pipeline/content/content.ts';
+import { detectPartProtection, isTextFile } from '#node/mail/pipeline/content/protected-part.ts';
 
 const FIELDS_MAX = 200;
 const VALUE_CHARS_MAX = 2000;

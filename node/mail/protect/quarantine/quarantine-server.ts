@@ -13,16 +13,16 @@ import { Lock } from '#domain/kernel/lock.ts';
 import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts';
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { OcrCalls } from '#node/formats/inspection/ocr-state.ts';
+import type { OfflineActionCalls } from '#node/mail/offline/action-calls.ts';
+import type { QuarantinePort } from '#node/mail/protect/port/quarantine-port.ts';
+import type { ArchiveClient } from '#node/mail/protect/spool/archive-calls.ts';
+import type { JobResult, WorkerPool } from '#node/mail/workers/worker-pool.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { isQuarantineId, quarantineFilePath } from '#node/storage/spool/quarantine-folder.ts';
-import type { ArchiveClient } from '../archive/archive-calls.ts';
-import type { OfflineActionCalls } from '../offline/action-calls.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';
-import type { JobResult, WorkerPool } from '../workers/worker-pool.ts';
 import type { PreviewGate } from './preview-gate.ts';
-import type { QuarantinePort } from './quarantine-port.ts';
 import type { PreviewJob } from './read-preview.ts';
 
 /** A worker job. */

@@ -4,21 +4,21 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { ParsedMail } from '#domain/mail/stages.ts';
 import { extractDocumentText } from '#node/formats/inspection/document-text.ts';
-import type { KeysPort } from '#node/pki/keys/port.ts';
-import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
-import { withSealedFile } from '../context/context.ts';
-import { classify } from '../pipeline/classify/gather-facts.ts';
-import { type MailContent, parseContent, repairMime } from '../pipeline/content/content.ts';
-import { findProtectedParts } from '../pipeline/content/protected-part.ts';
-import { unpackForPdf, unwrapWinmail } from '../pipeline/content/winmail.ts';
-import type { DecryptKeys, PolicySnapshot, RequestFacts } from '../pipeline/contracts/requests.ts';
-import type { UnwrapPorts } from '../pipeline/decrypt/layer.ts';
+import { withSealedFile } from '#node/mail/context/context.ts';
+import { classify } from '#node/mail/pipeline/classify/gather-facts.ts';
+import { type MailContent, parseContent, repairMime } from '#node/mail/pipeline/content/content.ts';
+import { findProtectedParts } from '#node/mail/pipeline/content/protected-part.ts';
+import { unpackForPdf, unwrapWinmail } from '#node/mail/pipeline/content/winmail.ts';
+import type { DecryptKeys, PolicySnapshot, RequestFacts } from '#node/mail/pipeline/contracts/requests.ts';
+import type { UnwrapPorts } from '#node/mail/pipeline/decrypt/layer.ts';
 import {
   decryptStoredMessage,
   hasPlaintext,
   type OldMessage,
-} from '../pipeline/later/decrypt-stored-message.ts';
-import { subjectCommands } from '../pipeline/rewrite/rewrite.ts';
+} from '#node/mail/pipeline/later/decrypt-stored-message.ts';
+import { subjectCommands } from '#node/mail/pipeline/rewrite/rewrite.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import { previewContent, previewSource } from './preview-content.ts';
 
 /** The recipients whose keys are tried. */

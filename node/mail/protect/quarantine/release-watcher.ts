@@ -11,7 +11,10 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { directClaim } from '#domain/mail/author.ts';
 import { isSignMethod, type Method, type SignMethod, USER_UNKNOWN } from '#domain/policy/facts.ts';
 import { CLIENT_KEY_MISSING, SMS_FAILURES } from '#domain/policy/steps/encryption.ts';
-import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
+import { type ProtectContext, withSealedFile } from '#node/mail/context/context.ts';
+import type { CallMain, FactsRequest } from '#node/mail/pipeline/contracts/requests.ts';
+import { type QuarantineReason, writeToQuarantine } from '#node/mail/pipeline/enqueue/quarantine.ts';
+import { LOOKUP_PENDING } from '#node/mail/pipeline/plan/pending-lookups.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
@@ -29,9 +32,6 @@ import {
 } from '#node/storage/spool/quarantine-folder.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { type ProtectContext, withSealedFile } from '../context/context.ts';
-import type { CallMain, FactsRequest } from '../pipeline/contracts/requests.ts';
-import { type QuarantineReason, writeToQuarantine } from '../pipeline/enqueue/quarantine.ts';
 
 const POLL_MS = 500; // Short, so that an operator sees a release take effect.
 const RECHECK_MS = 5 * MINUTE_MS;

@@ -14,8 +14,13 @@ import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelo
 import { isRewrittenSender } from '#domain/mail/author.ts';
 import { USER_UNKNOWN } from '#domain/policy/facts.ts';
 import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
+import { getAddressLanguage, type ProtectContext, withSealedFile } from '#node/mail/context/context.ts';
+import { wasQuarantined } from '#node/mail/pipeline/contracts/ports.ts';
+import { parseHeaderOnly } from '#node/mail/pipeline/enqueue/manual-bounce.ts';
+import { buildQueueHeader } from '#node/mail/pipeline/enqueue/queue-header.ts';
 import { createReportEnqueuer, UNPROCESSED_TEXTS } from '#node/mail/send/reports.ts';
 import { localResult } from '#node/mail/smtp-client/delivery-result.ts';
+import { mayBePermanent } from '#node/mail/workers/fault.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
@@ -28,11 +33,6 @@ import { createQueueWriter } from '#node/storage/queue/queue-writer.ts';
 import { listQuarantineEntries, quarantineFilePath } from '#node/storage/spool/quarantine-folder.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import { spoolFilePath } from '#node/storage/spool/spool-id.ts';
-import { getAddressLanguage, type ProtectContext, withSealedFile } from '../context/context.ts';
-import { wasQuarantined } from '../pipeline/contracts/ports.ts';
-import { parseHeaderOnly } from '../pipeline/enqueue/manual-bounce.ts';
-import { buildQueueHeader } from '../pipeline/enqueue/queue-header.ts';
-import { mayBePermanent } from '../workers/fault.ts';
 import type { MessageFinisher } from './finish-message.ts';
 import { withPendingRecipients } from './quarantine-message.ts';
 

@@ -9,11 +9,11 @@
 
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { Lock } from '#domain/kernel/lock.ts';
+import type { SpooledJob } from '#node/mail/pipeline/contracts/ports.ts';
+import type { JobResult, WorkerPool } from '#node/mail/workers/worker-pool.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import type { SpooledJob } from '../pipeline/contracts/ports.ts';
-import type { JobResult, WorkerPool } from '../workers/worker-pool.ts';
 
 const ATTEMPTS_MAX = 2; // The first crash may have been another message's fault.
 

@@ -13,13 +13,13 @@ import { isBelowFloor } from '#domain/policy/planning/below-floor.ts';
 import { createProgressClient } from '#node/cluster/shadow/clients/progress-client.ts';
 import { removePriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { watchSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts';
-import type { MessageReport } from '#node/mail/protect/pipeline/contracts/report.ts';
+import type { SpooledJob } from '#node/mail/pipeline/contracts/ports.ts';
+import type { MessageReport } from '#node/mail/pipeline/contracts/report.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { FileRecycler } from '#node/storage/spool/spare-files.ts';
 import { SPOOL_FILE_SUFFIX, toSpoolId } from '#node/storage/spool/spool-id.ts';
-import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 
 export interface MessageFinisher {
   /** `markers` are absent if the pipeline did not finish. Rejects if the message is still in the spool. */

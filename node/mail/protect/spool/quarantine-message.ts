@@ -8,9 +8,12 @@
 import { renameSync, statSync } from 'node:fs';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
-import type { ProtectContext } from '#node/mail/protect/context/context.ts';
-import { writeToQuarantine } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
-import { splitRemainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
+import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { SpooledJob } from '#node/mail/pipeline/contracts/ports.ts';
+import { type MessageReport, quarantineReport } from '#node/mail/pipeline/contracts/report.ts';
+import { writeToQuarantine } from '#node/mail/pipeline/enqueue/quarantine.ts';
+import { openSpoolFile } from '#node/mail/pipeline/handover/sealed-outcome.ts';
+import { splitRemainingRecipients } from '#node/mail/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
@@ -21,9 +24,6 @@ import {
 } from '#node/storage/spool/quarantine-folder.ts';
 import { type OpenedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
-import type { SpooledJob } from '../pipeline/contracts/ports.ts';
-import { type MessageReport, quarantineReport } from '../pipeline/contracts/report.ts';
-import { openSpoolFile } from '../pipeline/handover/sealed-outcome.ts';
 import type { MessageFinisher } from './finish-message.ts';
 
 interface QuarantinePorts extends Pick<ProtectContext, 'layout' | 'nowMs'> {

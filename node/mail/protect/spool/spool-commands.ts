@@ -6,8 +6,9 @@ import { existsSync } from 'node:fs';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { extractNotices } from '#node/cluster/shadow/protocol/progress.ts';
-import { withSealedFile } from '#node/mail/protect/context/context.ts';
-import { splitRemainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
+import { withSealedFile } from '#node/mail/context/context.ts';
+import type { SpooledJob } from '#node/mail/pipeline/contracts/ports.ts';
+import { splitRemainingRecipients } from '#node/mail/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import {
@@ -18,7 +19,6 @@ import {
 import { removeStaleQuarantineEntries, STOPPED } from '#node/storage/spool/quarantine-folder.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import { isSpoolId, spoolFilePath } from '#node/storage/spool/spool-id.ts';
-import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import type { MessageFinisher } from './finish-message.ts';
 import { withPendingRecipients } from './quarantine-message.ts';

@@ -12,8 +12,8 @@ import {
   packSystemMail,
   renameEntries,
   systemMailId,
-} from '#node/mail/protect/pipeline/handover/system-mail.ts';
-import { openPartnerSpool, partnerSpoolId } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
+} from '#node/mail/pipeline/handover/system-mail.ts';
+import { openPartnerSpool, partnerSpoolId } from '#node/mail/protect/partners/portal/spool-partner-mail.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';

@@ -10,7 +10,7 @@ import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { listFileNames } from '#node/cluster/shadow/owner/local-messages.ts';
-import { type ProtectContext, withSealedFile } from '#node/mail/protect/context/context.ts';
+import { type ProtectContext, withSealedFile } from '#node/mail/context/context.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';

@@ -1,6 +1,6 @@
 /**
  * The connection rules and global limits, as published by `protect`
- * (node/mail/protect/receive-config/publish-config.ts).
+ * (node/mail/protect/publishing/publish-config.ts).
  *
  * Without the file there are no rules, and the limits come from `sealgate.yaml`.
  */

@@ -1,6 +1,6 @@
 /**
  * The devices that can authenticate as internal, as published by `protect`
- * (node/mail/protect/receive-config/publish-config.ts).
+ * (node/mail/protect/publishing/publish-config.ts).
  */
 import { z } from 'zod';
 import { compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';

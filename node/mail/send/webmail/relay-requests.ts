@@ -1,6 +1,6 @@
 /**
  * Passes the encrypted requests of webmail servers to `protect`, and its responses back. The two processes exchange
- * them as `<id>.request` and `<id>.response` files (node/mail/protect/webmail/serve-requests.ts).
+ * them as `<id>.request` and `<id>.response` files (node/mail/protect/partners/webmail/serve-requests.ts).
  */
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
  * Stores the items fetched from webmail servers. `protect` imports and renames them
- * (node/mail/protect/webmail/import-submissions.ts).
+ * (node/mail/protect/partners/webmail/import-submissions.ts).
  *
  *   <name>.sgf            waiting to be imported
  *   <name>.sgf.taken      imported; the server may delete its copy

@@ -1,7 +1,7 @@
 /**
  * ACME for email addresses: RFC 8555 §7.4 and §7.5, with the identifier and challenge of RFC 8823 §3.
  *
- *   order → authorization ┄ challenge email answered (node/mail/protect/pipeline/plan/acme-challenge.ts) ┄ ready → certificate
+ *   order → authorization ┄ challenge email answered (node/mail/pipeline/plan/acme-challenge.ts) ┄ ready → certificate
  *
  * Each attempt advances the order as far as it can. Until the challenge email arrives only the order is polled, because
  * reading the authorization may trigger another email.

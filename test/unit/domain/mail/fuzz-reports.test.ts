@@ -21,7 +21,7 @@ import {
   BOUNCES,
   QMAIL_BOUNCE,
   RECEIPTS,
-} from '#test/support/node/mail/protect/automatic-messages.ts';
+} from '#test/support/node/mail/pipeline/automatic-messages.ts';
 
 const SEED = fuzzSeed(3464);
 const TOKENS = toTokens(

@@ -6,7 +6,7 @@ import { decide } from '#domain/policy/planning/decide.ts';
 import { encryptedCopies } from '#domain/policy/planning/first-decision-copies.ts';
 import { missingKeyNotes } from '#domain/policy/planning/plan-first-decision.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
-import { toFirstDecision } from '#node/mail/protect/pipeline/plan/first-decisions.ts';
+import { toFirstDecision } from '#node/mail/pipeline/plan/first-decisions.ts';
 import { compileRules, mail, partner } from './facts.ts';
 
 const encrypt = (methods, otherwise = 'clear', more = {}) => ({

@@ -2,9 +2,9 @@
 import { type AccessChange, accessNotice } from '#domain/partners/notices/access-notice.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { getAddressLanguage } from '#node/mail/protect/context/context.ts';
-import { type NoticeRequest, sendNotice } from '#node/mail/protect/notices/send-notice.ts';
-import { createSystemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
+import { getAddressLanguage } from '#node/mail/context/context.ts';
+import { type NoticeRequest, sendNotice } from '#node/mail/notices/send-notice.ts';
+import { createSystemMailWriter } from '#node/mail/notices/system-mail.ts';
 
 type UserNotice = Pick<NoticeRequest, 'to' | 'kind' | 'language' | 'content'>;
 

@@ -18,7 +18,7 @@ import { DOMAINS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
 import type { MessageRecords, SendRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import { matchesSearch, type TraceSearch } from '#node/admin/features/mail/messages/trace-search.ts';
 import type { QuarantineAction, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
-import type { CorrespondenceCheck } from '#node/mail/protect/dry-run/restricted-facts.ts';
+import type { CorrespondenceCheck } from '#node/mail/pipeline/dry-run/restricted-facts.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { createOrganisationScope, notFound, type Scope } from './scope.ts';
 

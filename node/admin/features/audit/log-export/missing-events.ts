@@ -19,7 +19,7 @@ import {
   sendRequest,
 } from '#node/admin/server/api/gateway-requests.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
-import { readPipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
+import { readPipelineState } from '#node/mail/protect/port/pipeline-state.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type ClusterPort, listOtherGateways } from '#node/storage/ledger/cluster-port.ts';

@@ -12,7 +12,7 @@ import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-t
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { findLetterhead } from '#node/mail/protect/notices/letterhead.ts';
+import { findLetterhead } from '#node/mail/notices/letterhead.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { routeDigest } from '#node/storage/queue/cloud-file.ts';
 import { submitQueueCommand } from '#node/storage/queue/queue-command.ts';

@@ -15,13 +15,13 @@ import { withApproval } from '#node/admin/features/access/approvals/require-appr
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import { type ArchiveClient, decryptInChunks } from '#node/mail/protect/archive/archive-calls.ts';
 import type {
   ArchivedMessageFacts,
   ArchiveJob,
   ArchiveResult,
-} from '#node/mail/protect/pipeline/later/archived-message.ts';
-import { collectDecryptKeys, listUserAddresses } from '#node/mail/protect/requests/entitled-keys.ts';
+} from '#node/mail/pipeline/later/archived-message.ts';
+import { collectDecryptKeys, listUserAddresses } from '#node/mail/pipeline/requests/entitled-keys.ts';
+import { type ArchiveClient, decryptInChunks } from '#node/mail/protect/spool/archive-calls.ts';
 import { DIGEST_BYTES, inputDigest, MESSAGE_BYTES_MAX, messageDigest } from './archive-limits.ts';
 
 const IDLE_TIMEOUT_MS = HOUR_MS;

@@ -5,7 +5,7 @@
 
 import type { Message } from '#domain/kernel/text/message.ts';
 import { methodName, reason } from '#domain/policy/reasons.ts';
-import { ALREADY_PROCESSED } from '#node/mail/protect/pipeline/contracts/report.ts';
+import { ALREADY_PROCESSED } from '#node/mail/pipeline/contracts/report.ts';
 import { type CopyTrace, failureCause, mayBeDueToRule, type RecipientTrace } from './trace-model.ts';
 import { classifyProtection } from './trace-terms.ts';
 

@@ -3,7 +3,7 @@
  * key. Also serves sent-messages.ts.
  */
 
-import type { CorrespondenceCheck } from '#node/mail/protect/dry-run/restricted-facts.ts';
+import type { CorrespondenceCheck } from '#node/mail/pipeline/dry-run/restricted-facts.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';

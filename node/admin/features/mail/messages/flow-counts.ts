@@ -6,7 +6,7 @@
 import type { Verdict } from '#domain/mail/structure/verdict.ts';
 import { getDirection } from '#domain/policy/facts.ts';
 import { monitorMatches } from '#domain/policy/planning/monitor-rules.ts';
-import type { MessageReport, RecipientReport } from '#node/mail/protect/pipeline/contracts/report.ts';
+import type { MessageReport, RecipientReport } from '#node/mail/pipeline/contracts/report.ts';
 import type { SendTraceRecord } from '#node/mail/send/queue/send-trace.ts';
 import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import { isDecryptRequest } from './explain-outcome.ts';

@@ -31,7 +31,7 @@ const receivedSchema = z.looseObject({
   cloud: z.string().optional(),
 });
 
-/** From `protect`: the pipeline's decision (node/mail/protect/pipeline/contracts/report.ts). */
+/** From `protect`: the pipeline's decision (node/mail/pipeline/contracts/report.ts). */
 const decidedSchema = z.looseObject({
   spoolId: z.string(),
   atMs: z.number(),
@@ -130,7 +130,7 @@ const accessSchema = z.looseObject({
 });
 export type AccessRecord = z.infer<typeof accessSchema>;
 
-/** From `protect`: an event in the recipient's webmail mailbox (node/mail/protect/webmail/apply-notification.ts). */
+/** From `protect`: an event in the recipient's webmail mailbox (node/mail/protect/partners/webmail/apply-notification.ts). */
 const mailboxSchema = z.looseObject({
   event: z.literal('mailbox'),
   act: z.enum(['read', 'answered', 'ended', 'taken-back', 'was-read', 'was-gone', 'withdrawn', 'expiry-set']),
@@ -142,7 +142,7 @@ const mailboxSchema = z.looseObject({
 });
 export type MailboxRecord = z.infer<typeof mailboxSchema>;
 
-/** From `protect`: a proof of delivery, or why it has to wait (node/mail/protect/proofs/issue-proofs.ts). */
+/** From `protect`: a proof of delivery, or why it has to wait (node/mail/protect/reports/proofs/issue-proofs.ts). */
 const proofSchema = z.looseObject({
   event: z.literal('proof'),
   act: z.enum(['issued', 'deferred', 'discarded']),

@@ -1,6 +1,6 @@
 /** Search terms: pairs of field and lower-case value. Pure. */
 
-import { TLS_LABEL } from '#node/mail/protect/pipeline/contracts/report.ts';
+import { TLS_LABEL } from '#node/mail/pipeline/contracts/report.ts';
 
 /** The protection with which a copy left. `untouched`: unchanged, and possibly protected by its sender. */
 export const PROTECTION_KINDS = [
@@ -59,7 +59,7 @@ export const termPrefix = (term: string): string => `term!${term}\u0000`;
 /** Accepts a Message-ID with or without angle brackets. */
 export const bareMessageId = (text: string): string => text.trim().replace(/^<|>$/g, '');
 
-/** Classifies the protection string that the pipeline recorded (node/mail/protect/pipeline/enqueue/enqueue.ts). */
+/** Classifies the protection string that the pipeline recorded (node/mail/pipeline/enqueue/enqueue.ts). */
 export function classifyProtection(protection: string): ProtectionKind {
   if (protection.startsWith('pdf')) return 'pdf';
   if (protection === 'webmail') return 'webmail';

@@ -16,7 +16,7 @@ import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { getOverrideKind } from '#domain/policy/overrides.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { sendInternalNotice } from '#node/mail/protect/notices/send-notice.ts';
+import { sendInternalNotice } from '#node/mail/notices/send-notice.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import { quarantineQuerySchema } from './queue-protocol.ts';
 import type { ClusterQuarantineList, QueueService } from './queue-types.ts';

@@ -7,8 +7,6 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { VerifiedTlsLevel } from '#domain/policy/facts.ts';
 import { formatReason, type Reason } from '#domain/policy/reasons.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { listTlsReports } from '#node/mail/protect/tls-received/report-folder.ts';
-import { parseReportUris, type ReportUri } from '#node/mail/protect/tls-reports/send-reports.ts';
 import { createRouter, type DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import {
   effectiveTlsLevel,
@@ -19,6 +17,8 @@ import {
 import { formatTlsa } from '#node/mail/smtp-client/tls/tlsa.ts';
 import { createFetchResolver, type DomainTls, lookUpDomainTls } from '#node/mail/tls-method/domain-tls.ts';
 import { createTlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
+import { listTlsReports } from '#node/mail/tls-reports/report-folder.ts';
+import { parseReportUris, type ReportUri } from '#node/mail/tls-reports/send-reports.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { secureDnsFromSettings } from '#node/platform/fetch/secure-dns.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';

@@ -10,7 +10,7 @@ import {
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
-import { type InternalNotice, sendInternalNotice } from '#node/mail/protect/notices/send-notice.ts';
+import { type InternalNotice, sendInternalNotice } from '#node/mail/notices/send-notice.ts';
 import { isAlive } from '#node/platform/ipc/heartbeat.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
 

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { MONTHLY_REPORT_STREAM, monthlyReportDecider } from '#domain/admin/system/monthly-report.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { sendInternalNotice } from '#node/mail/protect/notices/send-notice.ts';
+import { sendInternalNotice } from '#node/mail/notices/send-notice.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import { buildMonthlyReport, type ReportDeps } from './cluster-reports.ts';

@@ -22,7 +22,7 @@ import {
   type ProcessName,
 } from '#node/host/supervisor/process-table.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
-import { type PipelineState, readPipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
+import { type PipelineState, readPipelineState } from '#node/mail/protect/port/pipeline-state.ts';
 import { readLastUnverified } from '#node/mail/receive/cloud/unverified-connections.ts';
 import { listExpiries, summarizeExpiring } from '#node/pki/ca/expiries.ts';
 import { createHsmConsoleClient } from '#node/pki/hsm/client.ts';

@@ -8,7 +8,7 @@ import type { DirectoryProblem } from '#node/admin/features/users/directory-sync
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
-import type { PipelineState } from '#node/mail/protect/spool/pipeline-state.ts';
+import type { PipelineState } from '#node/mail/protect/port/pipeline-state.ts';
 import type { ExpiryRow } from '#node/pki/ca/expiries.ts';
 import type { HsmState } from '#node/pki/hsm/port.ts';
 import type { IgnoredSetting } from '#node/platform/config/settings.ts';

@@ -22,8 +22,8 @@ import {
   type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
-import type { UserDirectory } from '#node/mail/protect/directory/user-directory.ts';
-import { lookUpNumber } from '#node/mail/protect/sms/phone-numbers.ts';
+import type { UserDirectory } from '#node/mail/directory/user-directory.ts';
+import { lookUpNumber } from '#node/mail/sms/phone-numbers.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { parseNumberTable } from './number-table.ts';
 

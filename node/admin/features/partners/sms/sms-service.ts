@@ -6,10 +6,10 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { recordSetting, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import type { UserDirectory } from '#node/mail/protect/directory/user-directory.ts';
-import { createSystemMailSigner, createSystemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
-import { createSmsSender, type Sms } from '#node/mail/protect/sms/sms.ts';
-import { readSmsUsage, usageAt } from '#node/mail/protect/sms/usage.ts';
+import type { UserDirectory } from '#node/mail/directory/user-directory.ts';
+import { createSystemMailSigner, createSystemMailWriter } from '#node/mail/notices/system-mail.ts';
+import { createSmsSender, type Sms } from '#node/mail/sms/sms.ts';
+import { readSmsUsage, usageAt } from '#node/mail/sms/usage.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { parseAllowedNumber } from './phone-numbers-service.ts';
 

@@ -34,7 +34,7 @@ import {
   refusal,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
-import { getAddressLanguage } from '#node/mail/protect/context/context.ts';
+import { getAddressLanguage } from '#node/mail/context/context.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import {
   closeAccount,

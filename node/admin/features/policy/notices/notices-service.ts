@@ -18,8 +18,8 @@ import { parseAddressInput } from '#node/admin/features/users/users/parse-addres
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { buildNoticeMessage } from '#node/mail/protect/notices/send-notice.ts';
-import { buildSystemMailCopy, createSystemMailSigner } from '#node/mail/protect/notices/system-mail.ts';
+import { buildNoticeMessage } from '#node/mail/notices/send-notice.ts';
+import { buildSystemMailCopy, createSystemMailSigner } from '#node/mail/notices/system-mail.ts';
 import { getDomainTemplate } from '#node/partners/page-kit/branding.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { createQueueWriter } from '#node/storage/queue/queue-writer.ts';

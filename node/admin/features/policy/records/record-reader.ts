@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Lock } from '#domain/kernel/lock.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { createWorkerPool } from '#node/mail/protect/workers/worker-pool.ts';
+import { createWorkerPool } from '#node/mail/workers/worker-pool.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type Request, type Result, rejectUnknownMethod } from '#node/platform/ipc/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';

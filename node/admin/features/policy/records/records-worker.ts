@@ -1,7 +1,7 @@
 /** The worker thread for one job on decision records. It exits after responding. */
 
 import { workerData } from 'node:worker_threads';
-import { serveJobs } from '#node/mail/protect/workers/worker-jobs.ts';
+import { serveJobs } from '#node/mail/workers/worker-jobs.ts';
 import { callHandlers } from '#node/platform/ipc/port.ts';
 import { type ReadLayout, type RecordJob, type RecordJobs, recordJobs } from './record-jobs.ts';
 

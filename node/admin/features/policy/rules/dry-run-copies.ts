@@ -13,9 +13,9 @@ import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { listFingerprints } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { formatDn } from '#node/formats/crypto/x509/distinguished-name.ts';
-import { buildInnerEntity } from '#node/mail/protect/pipeline/content/inner-entity.ts';
-import type { CallMain, FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { rewriteVersion } from '#node/mail/protect/pipeline/rewrite/rewrite-version.ts';
+import { buildInnerEntity } from '#node/mail/pipeline/content/inner-entity.ts';
+import type { CallMain, FactsResponse } from '#node/mail/pipeline/contracts/requests.ts';
+import { rewriteVersion } from '#node/mail/pipeline/rewrite/rewrite-version.ts';
 import type { DryRunCopy, DryRunKey } from './policy-types.ts';
 import { describeCopy } from './result-text.ts';
 

@@ -1,6 +1,6 @@
 /**
  * The dry run of one message: builds it as `receive` would have spooled it, and runs the deciding stages
- * (node/mail/protect/pipeline/classify/gather-facts.ts).
+ * (node/mail/pipeline/classify/gather-facts.ts).
  */
 
 import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
@@ -19,14 +19,14 @@ import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { readClaimedResults } from '#node/mail/dkim/forged-results.ts';
-import type { DryRunMail } from '#node/mail/protect/dry-run/described-mail.ts';
-import { composedInput, type RawMessage, toSpooledMail } from '#node/mail/protect/dry-run/spooled-mail.ts';
-import { classify, listMissingKeys } from '#node/mail/protect/pipeline/classify/gather-facts.ts';
-import type { CallMain, RequestFacts, RuleSetRef } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { parseMail } from '#node/mail/protect/pipeline/parse/parse.ts';
-import { planMessage } from '#node/mail/protect/pipeline/plan/decide.ts';
-import { withContentFindings } from '#node/mail/protect/pipeline/plan/search-content.ts';
-import { withTlsFacts } from '#node/mail/protect/pipeline/plan/tls-facts.ts';
+import { classify, listMissingKeys } from '#node/mail/pipeline/classify/gather-facts.ts';
+import type { CallMain, RequestFacts, RuleSetRef } from '#node/mail/pipeline/contracts/requests.ts';
+import type { DryRunMail } from '#node/mail/pipeline/dry-run/described-mail.ts';
+import { composedInput, type RawMessage, toSpooledMail } from '#node/mail/pipeline/dry-run/spooled-mail.ts';
+import { parseMail } from '#node/mail/pipeline/parse/parse.ts';
+import { planMessage } from '#node/mail/pipeline/plan/decide.ts';
+import { withContentFindings } from '#node/mail/pipeline/plan/search-content.ts';
+import { withTlsFacts } from '#node/mail/pipeline/plan/tls-facts.ts';
 import { HeaderEndFinder, readHeader } from '#node/mail/receive/trace-fields.ts';
 import { dryRunCopies } from './dry-run-copies.ts';
 import type { DryRunDecision, DryRunFile } from './policy-types.ts';

@@ -1,6 +1,6 @@
 /** The worker thread for one dry run. It parses untrusted input and can be terminated. */
-import type { MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { serveJobs } from '#node/mail/protect/workers/worker-jobs.ts';
+import type { MainPort } from '#node/mail/pipeline/contracts/requests.ts';
+import { serveJobs } from '#node/mail/workers/worker-jobs.ts';
 import { type DryRunRequest, type DryRunResult, dryRunMessage } from './dry-run-message.ts';
 import { findPictures, type PictureRequest, type PictureResult } from './find-pictures.ts';
 

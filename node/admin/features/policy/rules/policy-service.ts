@@ -24,7 +24,7 @@ import {
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { DryRunMail } from '#node/mail/protect/dry-run/described-mail.ts';
+import type { DryRunMail } from '#node/mail/pipeline/dry-run/described-mail.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SavedRuleSet } from '#projections/policy.ts';

@@ -5,7 +5,7 @@ import type { RuleFinding } from '#domain/policy/content-facts.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
-import type { DryRunArrival } from '#node/mail/protect/dry-run/described-mail.ts';
+import type { DryRunArrival } from '#node/mail/pipeline/dry-run/described-mail.ts';
 import type { PlanResult } from './result-text.ts';
 
 export interface RuleSetState {

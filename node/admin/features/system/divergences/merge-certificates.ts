@@ -8,7 +8,7 @@ import {
   isBlankCertificate,
 } from '#domain/pki/certificates/certificate.ts';
 import { type CaEvent, caDecider, caStream } from '#domain/pki/certificates/certificate-authority.ts';
-import { type Change, decodeAll } from '#node/mail/protect/offline/merge-rule.ts';
+import { type Change, decodeAll } from '#node/mail/offline/merge-rule.ts';
 import { readCa } from '#node/pki/ca/own-ca.ts';
 import type { DivergedEvent } from '#node/storage/ledger/diverged-events.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';

@@ -1,6 +1,6 @@
 /**
  * What the parts of a divergence's merge share. They present diverged events to the merge rules of the offline journal
- * (node/mail/protect/offline/), which decide what the current log allows.
+ * (node/mail/offline/), which decide what the current log allows.
  */
 import type { NewEvent } from '#consensus/event-log.ts';
 import { formatMergedReason } from '#domain/cluster/divergence.ts';
@@ -8,8 +8,8 @@ import { canonicalJson, fromBase64Url, parseCanonicalJson } from '#domain/kernel
 import type { RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { EraseDeps } from '#node/admin/features/users/erasure/erase.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { createMergeLog, mergeChange } from '#node/mail/protect/offline/merge-journal.ts';
-import type { Change, MergeLog, MergeRule } from '#node/mail/protect/offline/merge-rule.ts';
+import { createMergeLog, mergeChange } from '#node/mail/offline/merge-journal.ts';
+import type { Change, MergeLog, MergeRule } from '#node/mail/offline/merge-rule.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { clusterKeyName } from '#node/pki/keys/process/cluster-key.ts';
 import {

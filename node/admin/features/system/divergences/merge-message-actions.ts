@@ -11,7 +11,7 @@ import {
   REMOVAL_KINDS,
   toHoldChange,
 } from '#domain/mail/message-actions.ts';
-import type { Change } from '#node/mail/protect/offline/merge-rule.ts';
+import type { Change } from '#node/mail/offline/merge-rule.ts';
 import type { DivergedEvent } from '#node/storage/ledger/diverged-events.ts';
 import type { MergeKind } from './divergence-types.ts';
 import type { MergeContext, MergeItem } from './merge-context.ts';

@@ -19,9 +19,9 @@ import {
   webmailAccountStream,
 } from '#domain/partners/webmail/webmail-account.ts';
 import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
-import { pdfMergeRule } from '#node/mail/protect/offline/merge-pdf.ts';
-import { type Change, decodeAll, hasKind, type MergeRule } from '#node/mail/protect/offline/merge-rule.ts';
-import { webmailMergeRule } from '#node/mail/protect/offline/merge-webmail.ts';
+import { pdfMergeRule } from '#node/mail/offline/merge-pdf.ts';
+import { type Change, decodeAll, hasKind, type MergeRule } from '#node/mail/offline/merge-rule.ts';
+import { webmailMergeRule } from '#node/mail/offline/merge-webmail.ts';
 import { closePdfMailbox, generateUnusableKey } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { DivergedEvent } from '#node/storage/ledger/diverged-events.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';

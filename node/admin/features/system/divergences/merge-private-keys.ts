@@ -8,7 +8,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { encodeEvent, foldStream } from '#domain/kernel/decider.ts';
 import { hasSuccessor, type KeyDetails, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { type UserEvent, userDecider, userStream } from '#domain/users/user.ts';
-import { keyMergeRule } from '#node/mail/protect/offline/merge-keys.ts';
+import { keyMergeRule } from '#node/mail/offline/merge-keys.ts';
 import type { DivergedEvent } from '#node/storage/ledger/diverged-events.ts';
 import { copyCertificate, type DivergedCertificate } from './merge-certificates.ts';
 import type { MergeContext, MergeItem } from './merge-context.ts';

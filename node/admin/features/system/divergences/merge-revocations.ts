@@ -25,7 +25,7 @@ import { userDecider, userStream } from '#domain/users/user.ts';
 import { countOtherAdministrators } from '#node/admin/features/access/operators/operators-service.ts';
 import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-openpgp.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
-import type { Change } from '#node/mail/protect/offline/merge-rule.ts';
+import type { Change } from '#node/mail/offline/merge-rule.ts';
 import type { DivergedEvent } from '#node/storage/ledger/diverged-events.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { MergeContext, MergeItem } from './merge-context.ts';

@@ -11,7 +11,7 @@ import {
   searchServer,
 } from '#node/admin/features/users/directory/read-server.ts';
 import { unsealPassword } from '#node/admin/server/api/server-passwords.ts';
-import { isAccessDenied } from '#node/mail/protect/directory/ldap-lookup.ts';
+import { isAccessDenied } from '#node/mail/directory/ldap-lookup.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { extractDomainDn } from '#node/platform/fetch/directory-base.ts';
 import type { DirectoryEntry, DirectoryResult, FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';

@@ -8,7 +8,7 @@ import { userListDecider, userListStream } from '#domain/users/user-list.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { DirectoryCache, DirectoryFacts } from '#node/mail/protect/directory/directory-cache.ts';
+import type { DirectoryCache, DirectoryFacts } from '#node/mail/directory/directory-cache.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CertificatesRequest, ImportedListRow } from './directory-types.ts';

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Lock } from '#domain/kernel/lock.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { createWorkerPool } from '#node/mail/protect/workers/worker-pool.ts';
+import { createWorkerPool } from '#node/mail/workers/worker-pool.ts';
 import { callHandlers } from '#node/platform/ipc/port.ts';
 import { shrinkHeap } from '#node/platform/runtime/collect-garbage.ts';
 import type { ReadModels } from '#projections/read-models.ts';

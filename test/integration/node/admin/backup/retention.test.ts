@@ -29,7 +29,7 @@ import { createAlertMonitor } from '#node/admin/features/monitoring/alerts/alert
 import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
 import { createRetention } from '#node/admin/features/system/retention/retention.ts';
 import { createAlert } from '#node/admin/server/api/alert-source.ts';
-import { pruneConversationsJob } from '#node/mail/protect/requests/conversations.ts';
+import { pruneConversationsJob } from '#node/mail/pipeline/requests/conversations.ts';
 import type { ClockUncertainty } from '#node/platform/clock/clock-watch.ts';
 import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import { openMarkStore } from '#node/storage/conversations/mark-store.ts';

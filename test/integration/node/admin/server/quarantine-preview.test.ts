@@ -15,8 +15,8 @@ import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requ
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { perform, recordSetting } from '#node/admin/server/api/service-deps.ts';
 import { scopesAllowing } from '#node/admin/server/rest/token-scope.ts';
+import { createQuarantineClient } from '#node/mail/protect/port/quarantine-client.ts';
 import { createPreviewGate } from '#node/mail/protect/quarantine/preview-gate.ts';
-import { createQuarantineClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
 import { serveQuarantine } from '#node/mail/protect/quarantine/quarantine-server.ts';
 import {
   allocateDamagedHoldId,

@@ -30,7 +30,7 @@ import { reportsService } from '#node/admin/features/monitoring/reports/reports-
 import type { MonthlyReport } from '#node/admin/features/monitoring/reports/reports-types.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
-import { ALREADY_PROCESSED } from '#node/mail/protect/pipeline/contracts/report.ts';
+import { ALREADY_PROCESSED } from '#node/mail/pipeline/contracts/report.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {

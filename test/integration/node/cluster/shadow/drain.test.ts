@@ -14,7 +14,7 @@ import { dirname, join } from 'node:path';
 import { afterEach, describe, it } from 'node:test';
 import type { DrainState } from '#node/cluster/shadow/protocol/drain-protocol.ts';
 import { watchSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts';
-import { createSystemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
+import { createSystemMailWriter } from '#node/mail/notices/system-mail.ts';
 import { openSystemQueue } from '#node/mail/protect/spool/system-queue.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';

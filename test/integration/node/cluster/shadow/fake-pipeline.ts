@@ -17,7 +17,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { listFileNames } from '#node/cluster/shadow/owner/local-messages.ts';
 import { readPriorProgress, removePriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { extractOnHoldParts } from '#node/cluster/shadow/protocol/progress.ts';
-import { splitRemainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
+import { splitRemainingRecipients } from '#node/mail/pipeline/plan/adopted-message.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { type QueueCommand, queueCommandSchema } from '#node/storage/queue/queue-command.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';

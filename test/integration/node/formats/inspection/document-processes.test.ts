@@ -19,7 +19,7 @@ import {
 import { extractDocumentText } from '#node/formats/inspection/document-text.ts';
 import { createMessageLimits } from '#node/formats/inspection/limits.ts';
 import type { DocumentRequest } from '#node/formats/inspection/port.ts';
-import { classifyFault, mayBePermanent } from '#node/mail/protect/workers/fault.ts';
+import { classifyFault, mayBePermanent } from '#node/mail/workers/fault.ts';
 import { detectConfinement } from '#node/platform/runtime/confinement.ts';
 import { parsed } from '#test/support/domain/formats/mime/fixture.ts';
 import { until } from '#test/support/gateway/until.ts';

@@ -1,7 +1,7 @@
 /** A PDF shows the text of Outlook's `winmail.dat` and contains its files. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { unpackForPdf } from '#node/mail/protect/pipeline/content/winmail.ts';
+import { unpackForPdf } from '#node/mail/pipeline/content/winmail.ts';
 import { simpleTnef } from '#test/support/domain/formats/tnef/tnef-file.ts';
 import {
   multipartMail,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { z } from 'zod';
-import { defineHandler, serveRequests } from '#node/mail/protect/webmail/serve-requests.ts';
+import { defineHandler, serveRequests } from '#node/mail/protect/partners/webmail/serve-requests.ts';
 import { createRequestRelay } from '#node/partners/webmail/link/request-relay.ts';
 import { callGateway, sealJson, UNKNOWN_ACCOUNT } from '#node/partners/webmail/protocol/gateway-request.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';

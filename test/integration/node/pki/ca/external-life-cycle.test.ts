@@ -24,7 +24,7 @@ import type { WithOptionalTime } from '#node/admin/server/api/service-deps.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
-import { createCertificateWaits } from '#node/mail/protect/requests/await-certificate.ts';
+import { createCertificateWaits } from '#node/mail/pipeline/requests/await-certificate.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { selectCurrentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';

@@ -22,9 +22,9 @@ import { createPublicationUpdater } from '#node/admin/features/pki/discovery/pub
 import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { awaitReadModels, recordSetting } from '#node/admin/server/api/service-deps.ts';
-import { createFirstUseHandler } from '#node/mail/protect/key-learning/trust-on-first-use.ts';
-import { domainKeyMergeRule } from '#node/mail/protect/offline/merge-domain-keys.ts';
-import type { Change, MergeLog } from '#node/mail/protect/offline/merge-rule.ts';
+import { domainKeyMergeRule } from '#node/mail/offline/merge-domain-keys.ts';
+import type { Change, MergeLog } from '#node/mail/offline/merge-rule.ts';
+import { createFirstUseHandler } from '#node/mail/protect/keys/learning/trust-on-first-use.ts';
 import { renewUserCertificates } from '#node/pki/ca/renewal.ts';
 import { withDomainKeyDiscovery } from '#node/pki/discovery/discovering-search.ts';
 import { sha256Hex } from '#node/pki/discovery/locations.ts';

@@ -1,4 +1,4 @@
-/** What counts as an attachment, and as a meeting request. Disguised cases: test/integration/node/mail/protect/never-unencrypted.test.ts. */
+/** What counts as an attachment, and as a meeting request. Disguised cases: test/integration/node/mail/pipeline/never-unencrypted.test.ts. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
@@ -6,7 +6,12 @@ import { extractMessageProperties } from '#domain/mail/properties.ts';
 import { findFilesInText } from '#domain/mail/structure/attachment-facts.ts';
 import { CLIENT_MESSAGES } from '#test/support/client-messages.ts';
 import { mail, parsed } from '#test/support/domain/formats/mime/fixture.ts';
-import { binaryPart, calendar, multipart, part } from '#test/support/node/mail/protect/disguised-messages.ts';
+import {
+  binaryPart,
+  calendar,
+  multipart,
+  part,
+} from '#test/support/node/mail/pipeline/disguised-messages.ts';
 
 function of(entity: string) {
   const bytes = mail(entity.replaceAll('\r', ''));

@@ -1,4 +1,4 @@
-/** What mail clients write around their ciphertext. Disguised cases: test/integration/node/mail/protect/never-unencrypted.test.ts. */
+/** What mail clients write around their ciphertext. Disguised cases: test/integration/node/mail/pipeline/never-unencrypted.test.ts. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';

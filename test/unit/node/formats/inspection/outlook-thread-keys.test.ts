@@ -4,7 +4,7 @@ import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import { CONVERSATION_MARK } from '#domain/policy/planning/conversation-marks.ts';
 import { readOutlookThreadKeys } from '#node/formats/inspection/outlook-thread-keys.ts';
-import { findConversation } from '#node/mail/protect/requests/conversations.ts';
+import { findConversation } from '#node/mail/pipeline/requests/conversations.ts';
 
 it('counts an attached Outlook message as protected if the reader gives up', async () => {
   const octets = toOctets(Buffer.from('Content-Type: application/vnd.ms-outlook\r\n\r\nMessage\r\n'));

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import { deriveSignInKeys } from '#node/formats/crypto/sign-in-keys.ts';
-import { buildMessageAccess } from '#node/mail/protect/pipeline/protect/mailbox-access.ts';
+import { buildMessageAccess } from '#node/mail/pipeline/protect/mailbox-access.ts';
 import { Keyring } from '#node/partners/webmail/mailbox/keyring.ts';
 import { decryptLinkPayload, isAuthenticGrant } from '#node/partners/webmail/protocol/message-link.ts';
 import { type ItemRow, mergeItemRows } from '#node/partners/webmail/store/mailbox-rows.ts';

@@ -8,8 +8,8 @@ import { after, describe, it } from 'node:test';
 import { keySearchSchema } from '#domain/pki/partners/key-search.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { keySearchAlerts } from '#node/admin/features/pki/key-search/key-search-alerts.ts';
-import { findKeys } from '#node/mail/protect/pipeline/classify/find-keys.ts';
-import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { findKeys } from '#node/mail/pipeline/classify/find-keys.ts';
+import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { createPartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import type { ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
 

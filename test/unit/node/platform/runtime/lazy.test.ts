@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { classifyFault } from '#node/mail/protect/workers/fault.ts';
+import { classifyFault } from '#node/mail/workers/fault.ts';
 import { lazy } from '#node/platform/runtime/lazy.ts';
 
 describe('a lazily loaded function', () => {

@@ -6,15 +6,15 @@ import { join } from 'node:path';
 import { after, describe, it, mock } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import type { SpooledJob } from '#node/mail/protect/pipeline/contracts/ports.ts';
-import { ReplyOrder } from '#node/mail/protect/requests/reply-order.ts';
+import type { SpooledJob } from '#node/mail/pipeline/contracts/ports.ts';
+import { ReplyOrder } from '#node/mail/pipeline/requests/reply-order.ts';
 import {
   createDispatcher,
   type Dispatcher,
   isSmallMessage,
   openInFlight,
 } from '#node/mail/protect/spool/dispatcher.ts';
-import { createWorkerPool } from '#node/mail/protect/workers/worker-pool.ts';
+import { createWorkerPool } from '#node/mail/workers/worker-pool.ts';
 import { createProcessLog } from '#node/platform/runtime/log.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
@@ -26,7 +26,7 @@ after(async () => {
   rmSync(marks, { recursive: true });
 });
 
-const ROUGH = new URL('../rough-worker.ts', import.meta.url);
+const ROUGH = new URL('../../workers/rough-worker.ts', import.meta.url);
 
 function pool(timeoutMs = 20_000, entry = ROUGH, isSmall = (_: SpooledJob) => false) {
   const made = createWorkerPool<SpooledJob, string>({

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { waitReason } from '#node/mail/protect/workers/fault.ts';
+import { waitReason } from '#node/mail/workers/fault.ts';
 import { createKeysClient } from '#node/pki/keys/client.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';

@@ -17,7 +17,7 @@ import {
   releasedMarker,
   waitingMarkers,
 } from '#node/cluster/shadow/protocol/progress.ts';
-import { splitRemainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
+import { splitRemainingRecipients } from '#node/mail/pipeline/plan/adopted-message.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 
 const spoolId = newSpoolId('a', 1, Date.now());

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
-import { parseContent } from '#node/mail/protect/pipeline/content/content.ts';
+import { parseContent } from '#node/mail/pipeline/content/content.ts';
 import {
   type PreviewOptions,
   previewContent,

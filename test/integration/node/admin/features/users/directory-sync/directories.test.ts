@@ -13,7 +13,7 @@ import { directoriesService } from '#node/admin/features/users/directory-sync/di
 import { createDirectorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
 import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
-import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
+import { createDirectoryCache } from '#node/mail/directory/directory-cache.ts';
 import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';

@@ -15,12 +15,12 @@ import { directoriesService } from '#node/admin/features/users/directory-sync/di
 import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
-import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
-import { lookUpUsers } from '#node/mail/protect/directory/ldap-lookup.ts';
-import type { FactsRequest, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
-import { receiveConfigJob } from '#node/mail/protect/receive-config/publish-config.ts';
-import type { PolicyScope } from '#node/mail/protect/requests/policy-scope.ts';
-import { findAbsence } from '#node/mail/protect/requests/recipient-facts.ts';
+import { createDirectoryCache } from '#node/mail/directory/directory-cache.ts';
+import { lookUpUsers } from '#node/mail/directory/ldap-lookup.ts';
+import type { FactsRequest, RecipientKeys } from '#node/mail/pipeline/contracts/requests.ts';
+import type { PolicyScope } from '#node/mail/pipeline/requests/policy-scope.ts';
+import { findAbsence } from '#node/mail/pipeline/requests/recipient-facts.ts';
+import { receiveConfigJob } from '#node/mail/protect/publishing/publish-config.ts';
 import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';

@@ -26,7 +26,7 @@ import { findDirectoryProblems } from '#node/admin/features/users/directory-sync
 import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { readCertificateFile } from '#node/formats/crypto/key-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
+import { createDirectoryCache } from '#node/mail/directory/directory-cache.ts';
 import { querySource } from '#node/pki/key-search/sources.ts';
 import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { modifyDirectory, searchDirectory } from '#node/platform/fetch/directory.ts';

@@ -11,7 +11,7 @@ import { seatLimitSetting } from '#domain/users/seats.ts';
 import type { DirectoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { perform, recordSetting } from '#node/admin/server/api/service-deps.ts';
-import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
+import { createDirectoryCache } from '#node/mail/directory/directory-cache.ts';
 import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
 import type { DirectorySearch } from '#node/platform/fetch/port.ts';

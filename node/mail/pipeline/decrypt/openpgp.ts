@@ -1,0 +1,311 @@
+/** Unwraps the OpenPGP layers of an incoming message: PGP/MIME encryption and signatures, and inline armour in a text body. */
+
+import { multipart } from '#domain/formats/mime/compose.ts';
+import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import { isTrace } from '#domain/formats/mime/field-classes.ts';
+import { inspectForTransport, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import { type Octets, replayableOctets, sliceOctets, toOctets } from '#domain/formats/mime/octets.ts';
+import { isContentField } from '#domain/formats/mime/split-header.ts';
+import { concatChunks, latin1Text } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
+import { detectScheme } from '#domain/mail/headers/header-restoration.ts';
+import { hasArmourMark } from '#domain/mail/structure/armour-mark.ts';
+import { detectTextCharset } from '#domain/mail/structure/bare-text.ts';
+import type { LayerReport } from '#domain/mail/structure/verdict.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import { isArmoured } from '#node/formats/crypto/openpgp/armour.ts';
+import { type Source, toChunks } from '#node/formats/crypto/openpgp/chunks.ts';
+import { failedReport } from '#node/formats/crypto/openpgp/failed-report.ts';
+import type { InlineSegment } from '#node/formats/crypto/openpgp/inline.ts';
+import {
+  decryptAndVerifyInline,
+  decryptAndVerifyToScratch,
+  verifyDetached,
+} from '#node/formats/crypto/openpgp/lazy-messages.ts';
+import type { DecryptionRequest, DecryptionResult } from '#node/formats/crypto/openpgp/open.ts';
+import type { FindSigners } from '#node/formats/crypto/openpgp/verify.ts';
+import { ciphertextDigest } from '#node/mail/pipeline/content/ciphertexts.ts';
+import { type MailContent, parseContent, parseContentChunks } from '#node/mail/pipeline/content/content.ts';
+import { isEncryptedMessageFile } from '#node/mail/pipeline/content/protected-part.ts';
+import { createLayerScratch, getCachedBody, type LayerResult, type UnwrapContext } from './layer.ts';
+import {
+  fileEntity,
+  getPayloadSettings,
+  hasExtension,
+  textEntity,
+  toPayload,
+  unwrapSignedPart,
+} from './payload.ts';
+import { bindSignatureToSender, markRevocationUnchecked } from './signer-validation.ts';
+
+/** Finds the keys of the From and Sender addresses. A signature by anyone else is not the author's. */
+function createSignerLookup(context: UnwrapContext): FindSigners {
+  return async (keyIds) => {
+    const { from, sender } = context;
+    if (from === null) return [];
+    const addresses = sender === null ? [from] : [from, sender];
+    return (await context.ports.callMain('openPgpSigners', { addresses, keyIds })).keys;
+  };
+}
+
+function buildDecryptRequest(message: Source, context: UnwrapContext): DecryptionRequest {
+  const { resolveKeys } = context;
+  return {
+    message,
+    ownKeys: resolveKeys
+      ? async (binary) => (await resolveKeys(ciphertextDigest(binary))).decryptOpenPgp
+      : context.recipient.decryptOpenPgp,
+    keys: context.ports.keys,
+    findSigners: createSignerLookup(context),
+    budget: context.budget,
+    atMs: context.atMs,
+  };
+}
+
+const bodySource = (part: MailContent): Source =>
+  getCachedBody(part) ?? (() => decodedBody(part.octets, part.entity));
+
+const decryptToScratch = (message: Source, context: UnwrapContext): Promise<DecryptionResult<Octets>> =>
+  decryptAndVerifyToScratch(buildDecryptRequest(message, context), () => createLayerScratch(context));
+
+/** The first part holds the version, the second the message (RFC 3156 §4). */
+export async function decryptPgpMime(
+  multipartEntity: MailContent,
+  context: UnwrapContext,
+): Promise<LayerResult> {
+  const part = multipartEntity.entity.children[1];
+  if (!part || multipartEntity.entity.children.length !== 2) {
+    return {
+      layers: [failedReport('structure of multipart/encrypted')],
+      inner: null,
+      replacesContent: false,
+    };
+  }
+  return decryptPgpMessage({ ...multipartEntity, entity: part }, context);
+}
+
+/** Decrypts a part whose body is an OpenPGP message containing an entity or a file. */
+export async function decryptPgpMessage(part: MailContent, context: UnwrapContext): Promise<LayerResult> {
+  const result = await decryptToScratch(bodySource(part), context);
+  const layers = result.layers.map((layer) => bindToSender(layer, context));
+  if (result.kind === 'not-opened') return { layers, inner: null, replacesContent: false };
+  const payload = toPayload(result.content, getPayloadSettings(part, context));
+  if (!payload)
+    return { layers: [failedReport('structure beyond the limits')], inner: null, replacesContent: false };
+  return { layers, inner: payload.mail, replacesContent: true };
+}
+
+/**
+ * Decrypts a file such as `offer.pdf.pgp`. The result is an attachment, so it never mixes with surrounding text, unless the file is
+ * the message itself (`encrypted.asc`).
+ */
+export async function decryptPgpFile(part: MailContent, context: UnwrapContext): Promise<LayerResult> {
+  const message = bodySource(part);
+  if (hasTextAroundArmour(message))
+    return {
+      layers: [],
+      inner: null,
+      replacesContent: false,
+      unprocessed: [{ what: 'encrypted', why: 'form' }],
+    };
+  const result = await decryptToScratch(message, context);
+  const layers = result.layers.map((layer) => bindToSender(layer, context));
+  if (result.kind === 'not-opened') return { layers, inner: null, replacesContent: false };
+  const name = getDecryptedFileName(part, result.fileName, context);
+  const isMessage = isEncryptedMessageFile(part) && PLACEHOLDER_NAME.test(name);
+  const entity =
+    (isMessage && buildMessageEntity(result.content)) || fileEntity(name, result.content.chunks());
+  return {
+    layers,
+    inner: parseContentChunks(entity, context.ports.settings.layout.scratch),
+    replacesContent: true,
+  };
+}
+
+/** OpenPGP.js calls every text `msg.txt`. */
+const PLACEHOLDER_NAME = /^(?:msg|msg\.txt|message|encrypted|noname|)$/i;
+
+/** Returns null if the content is neither text nor the payload of PGP/MIME. */
+function buildMessageEntity(content: Octets): Iterable<Uint8Array> | null {
+  if (isMimePayload(content)) return content.chunks();
+  const charset = detectTextCharset(content.chunks());
+  return charset === null ? null : textEntity(charset, content.chunks());
+}
+
+const EDGE_BYTES = 4096;
+
+/** Decrypting such a file would drop that text. */
+function hasTextAroundArmour(file: Source): boolean {
+  let head = Buffer.alloc(0);
+  let tail = Buffer.alloc(0);
+  const isBinary = (): boolean => (head[0] ?? 0) >= 0x80 && !isArmoured(head);
+  for (const piece of toChunks(file)) {
+    head = Buffer.concat([head, piece.subarray(0, EDGE_BYTES - head.length)]);
+    tail = Buffer.concat([tail, piece.subarray(-EDGE_BYTES)]).subarray(-EDGE_BYTES);
+    if (head.length === EDGE_BYTES && isBinary()) break;
+  }
+  const isOnlyArmour =
+    head.toString().trim().startsWith('-----BEGIN PGP MESSAGE-----') &&
+    tail.toString().trim().endsWith('-----END PGP MESSAGE-----');
+  return !isBinary() && !isOnlyArmour;
+}
+
+/**
+ * `offer.pdf.pgp` becomes `offer.pdf`. PGP Partitioned hides the name behind `Attachment1.pgp`: the real one is in the literal
+ * data packet, or in a field that Symantec's gateway saves.
+ */
+function getDecryptedFileName(part: MailContent, literalName: string, context: UnwrapContext): string {
+  const { fileName: outer = '' } = getPayloadSettings(part, context);
+  const saved = firstValue(part.entity.header, 'x-content-pgp-universal-saved-content-description') ?? '';
+  const inner = [literalName, decodeEncodedWords(saved)].map(baseName).filter((name) => name !== '');
+  const isPlaceholder = /^(?:attachment\d*)?$/i.test(outer);
+  return [outer, ...inner].find(hasExtension) ?? (isPlaceholder ? inner[0] : undefined) ?? outer;
+}
+
+/** Without path and control characters. RFC 4880 §5.9: `_CONSOLE` is a flag, not a name. */
+const baseName = (name: string): string =>
+  stripBidiControls(name)
+    .replace(/^.*[/\\]|\p{Cc}/gsu, '')
+    .trim()
+    .slice(0, 255)
+    .replace(/^(?:_CONSOLE|[-.]*)$/, '');
+
+/** RFC 3156 §5. The part is verified as is, then in canonical form, because some clients use bare LF inside encryption. */
+export async function verifyPgpSigned(
+  multipartEntity: MailContent,
+  context: UnwrapContext,
+): Promise<LayerResult> {
+  const [content, signature] = multipartEntity.entity.children;
+  if (!content || !signature) throw new Error('multipart/signed must have two parts');
+  const octets = sliceOctets(multipartEntity.octets, content.start, content.end);
+  const verify = (signed: Octets): ReturnType<typeof verifyDetached> =>
+    verifyDetached({
+      content: signed,
+      signature: concatChunks(decodedBody(multipartEntity.octets, signature)),
+      findSigners: createSignerLookup(context),
+      atMs: context.atMs,
+      whole: true,
+    });
+  let layer = await verify(octets);
+  if (layer.problem === 'bytes-altered' && inspectForTransport(octets.chunks()).hasBareLineEnd) {
+    layer = await verify(replayableOctets(() => lineEndsToCrlf(octets.chunks())));
+  }
+  return unwrapSignedPart(multipartEntity, bindToSender(layer, context), octets, context);
+}
+
+/** Verifies a detached signature over one file. */
+export async function verifyPgpFileSignature(
+  content: Octets,
+  signature: Uint8Array,
+  context: UnwrapContext,
+): Promise<LayerReport> {
+  const findSigners = createSignerLookup(context);
+  const layer = await verifyDetached({ content, signature, findSigners, atMs: context.atMs, whole: true });
+  return bindToSender(layer, context);
+}
+
+/** Handles armour in a text body. The body counts as wholly signed or encrypted only if it contains nothing else. */
+export async function unwrapInlinePgp(
+  part: MailContent,
+  context: UnwrapContext,
+): Promise<LayerResult | null> {
+  if (!hasArmourMark(part.octets, part.entity)) return null;
+  const text = concatChunks(decodedBody(part.octets, part.entity));
+  const { message: _, ...request } = buildDecryptRequest(text, context);
+  const inline = await decryptAndVerifyInline({ ...request, text });
+  if (!inline) return null;
+  // Encrypted armour beside other text is for `unwrapParts`, which keeps its plaintext out of the body.
+  const isDecrypted = (piece: InlineSegment): boolean =>
+    piece.kind === 'opened' && piece.layers.some(({ kind }) => kind === 'encrypted');
+  if (!inline.whole && inline.pieces.some(isDecrypted)) return null;
+  const layers: LayerReport[] = [];
+  // A reply that quotes signed text does not have a bad signature. It is treated as unsigned, without a warning.
+  const protectedPieces = inline.pieces.filter((piece) => piece.kind !== 'text');
+  if (!inline.whole && protectedPieces.every(hasUnknownSigner))
+    return { layers, inner: null, replacesContent: false, unprocessed: [{ what: 'signed', why: 'quoted' }] };
+  for (const piece of protectedPieces) {
+    for (const layer of piece.layers) {
+      const checked = bindToSender(layer, context);
+      layers.push(inline.whole ? checked : asPartialLayer(checked));
+    }
+  }
+  if (!inline.pieces.some((piece) => piece.kind === 'opened'))
+    return { layers, inner: null, replacesContent: false };
+  const declared = part.entity.contentType.parameters.get('charset') ?? null;
+  const entities = inline.pieces.map((piece) =>
+    piece.kind === 'opened'
+      ? buildInlineEntity(piece, piece.charset ?? declared)
+      : textEntity(chooseCharset(piece.text, declared), [piece.text]),
+  );
+  // Signed content becomes a separate entity and is never joined with the surrounding text.
+  const [firstEntity] = entities;
+  if (inline.whole && firstEntity)
+    return { layers, inner: parseContent(toOctets(concatChunks(firstEntity))), replacesContent: true };
+  const combined = multipart(NO_FIELDS, 'multipart/mixed', newBoundary(), entities);
+  return {
+    layers,
+    inner: parseContent(toOctets(concatChunks(combined))),
+    replacesContent: true,
+    unprocessed: [],
+  };
+}
+
+/** Armour in a body usually holds text. Scripts also put a file there (`gpg -ea | mail`), and webmail add-ons a MIME entity. */
+function buildInlineEntity(
+  { content, fileName = '', layers }: Extract<InlineSegment, { kind: 'opened' }>,
+  charset: string | null,
+): Iterable<Uint8Array> {
+  if (layers.some(({ kind }) => kind === 'encrypted') && isMimePayload(toOctets(content))) return [content];
+  const isBinary = content.includes(0) && !/^utf-?16/i.test(charset ?? '');
+  if (isBinary || latin1Text(content.subarray(0, 5)) === '%PDF-')
+    return fileEntity(baseName(fileName), [content]);
+  return textEntity(chooseCharset(content, charset), [content]);
+}
+
+/** MIME libraries add these to every top-level entity, such as the one that Mailvelope encrypts. */
+const GENERATED_FIELDS = new Set(['mime-version', 'date', 'message-id', 'user-agent', 'x-mailer']);
+
+/**
+ * Whether the content was written to be the payload of PGP/MIME. The pasted source of a message stays text, because its
+ * other header fields would be lost.
+ */
+function isMimePayload(content: Octets): boolean {
+  const entity = parseContent(content)?.entity;
+  if (entity?.defects.length !== 0 || firstValue(entity.header, 'content-type') === null) return false;
+  const { fields } = entity.header;
+  if (detectScheme(entity) !== null) return !fields.some(({ key }) => isTrace(key));
+  return fields.every((field) => isContentField(field) || GENERATED_FIELDS.has(field.key));
+}
+
+const hasUnknownSigner = ({ layers }: { layers: readonly LayerReport[] }): boolean =>
+  layers.length > 0 &&
+  layers.every((layer) => layer.kind === 'signed' && layer.problem === 'signer-key-unknown');
+
+/**
+ * Armour is ASCII, so the declared charset says little about the text inside. Valid UTF-8 is taken as UTF-8; other
+ * 8-bit text is neither ASCII nor UTF-8, whatever is declared.
+ */
+function chooseCharset(text: Uint8Array, declared: string | null): string {
+  const detected = detectTextCharset([text]);
+  if (detected === 'utf-8') return detected;
+  const isUninformative = declared === null || /^(?:us-ascii|ascii|utf-?8)$/i.test(declared);
+  if (detected === 'us-ascii') return declared ?? 'utf-8';
+  return isUninformative ? 'windows-1252' : declared;
+}
+
+const NO_FIELDS = new Uint8Array(0);
+
+const bindToSender = (layer: LayerReport, context: UnwrapContext): LayerReport =>
+  layer.kind === 'signed' ? bindSignatureToSender(layer, context) : layer;
+
+/** Marks a layer as covering only one of several parts, so that its signature does not count for the whole message. */
+export function asPartialLayer(layer: LayerReport): LayerReport {
+  if (layer.kind === 'compressed') return layer;
+  if (layer.kind === 'encrypted') return { ...layer, whole: false };
+  if (layer.problem === 'revocation-unknown')
+    return { ...markRevocationUnchecked(layer), whole: false, problem: 'part-only' };
+  const problem = layer.outcome === 'not-verified' ? layer.problem : 'part-only';
+  return { ...layer, whole: false, outcome: 'not-verified', problem };
+}

@@ -1,0 +1,236 @@
+/**
+ * Unwraps the S/MIME layers of an incoming message: encrypted, opaque-signed, compressed and clear-signed.
+ *
+ * Plaintext goes to encrypted scratch space, where it is unreadable until the outcome is known.
+ */
+
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
+import { inspectForTransport, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
+import { sliceOctets } from '#domain/formats/mime/octets.ts';
+import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { LayerReport, SignatureProblem, SignerIdentity } from '#domain/mail/structure/verdict.ts';
+import { detectCmsType } from '#node/formats/crypto/cms/cms-type.ts';
+import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
+import { decryptEnvelopedData } from '#node/formats/crypto/cms/open-envelope.ts';
+import { readSigned, type SignedReport } from '#node/formats/crypto/cms/read-signed.ts';
+import type { RecipientCache } from '#node/formats/crypto/cms/recipient-cache.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { ciphertextDigest } from '#node/mail/pipeline/content/ciphertexts.ts';
+import type { MailContent } from '#node/mail/pipeline/content/content.ts';
+import { hasSmimeMessageFileName } from '#node/mail/pipeline/content/protected-part.ts';
+import type { SignerQuery } from '#node/pki/validation/port.ts';
+import { createLayerScratch, getCachedBody, type LayerResult, type UnwrapContext } from './layer.ts';
+import { getPayloadSettings, toLayerResult, toPayload, unwrapSignedPart } from './payload.ts';
+import { announceSigner, pickReplyCertificate } from './report-signer.ts';
+import {
+  bindSignatureToSender,
+  validateSigner,
+  verifyTimeStamps,
+  withoutRevocationCheck,
+} from './signer-validation.ts';
+
+export async function unwrapCms(message: MailContent, context: UnwrapContext): Promise<LayerResult> {
+  const cms = (): Iterable<Uint8Array> => decodedBody(message.octets, message.entity);
+  switch (detectCmsType(decodedPrefix(message.octets, message.entity))) {
+    case 'signed':
+      return unwrapOpaqueSigned(message, cms, context);
+    case 'compressed':
+      return decompress(message, cms, context);
+    default:
+      return decryptEnveloped(message, cms, context); // Content that is not CMS is reported as a failed decryption.
+  }
+}
+
+type Source = () => Iterable<Uint8Array>;
+
+/** Shared between recipients, since an entity is decrypted once for each. */
+const recipientCaches = new WeakMap<MimeEntity, RecipientCache>();
+
+async function decryptEnveloped(
+  message: MailContent,
+  cms: Source,
+  context: UnwrapContext,
+): Promise<LayerResult> {
+  const { decryptCertificates } = (await context.resolveKeys?.(ciphertextDigest(cms()))) ?? context.recipient;
+  const recipientCache = recipientCaches.get(message.entity) ?? {};
+  recipientCaches.set(message.entity, recipientCache);
+  const cached = getCachedBody(message);
+  const report = await decryptEnvelopedData({
+    cms: cached ? () => [cached] : cms,
+    recipientCache,
+    keys: decryptCertificates.map((ownCertificate) => ({
+      keyId: ownCertificate.keyId,
+      certificate: readCertificateCached(ownCertificate.certificate),
+    })),
+    port: context.ports.keys,
+    newStore: () => createLayerScratch(context),
+    weakCiphers: context.weakCiphers,
+  });
+  const toLayerReport = (outcome: 'opened' | 'no-key' | 'failed', reason: string | null): LayerReport => ({
+    kind: 'encrypted',
+    technology: 'smime',
+    algorithms: report.algorithms,
+    weak: report.weak,
+    authenticated: report.authenticated,
+    outcome,
+    reason: reason || undefined,
+    unknownMethod: report.unknownMethod || undefined,
+  });
+  const notDecrypted = (outcome: 'no-key' | 'failed', reason: string | null): LayerResult => {
+    report.content?.close();
+    return { layers: [toLayerReport(outcome, reason)], inner: null, replacesContent: false };
+  };
+  if (report.outcome !== 'opened') return notDecrypted(report.outcome, report.reason);
+  const payload =
+    report.content &&
+    toPayload(report.content, {
+      ...getPayloadSettings(message, context),
+      mayBeAltered: !report.authenticated,
+    });
+  if (payload === null) return notDecrypted('failed', null);
+  return { layers: [toLayerReport('opened', null)], inner: payload.mail, replacesContent: true };
+}
+
+async function unwrapOpaqueSigned(
+  message: MailContent,
+  cms: Source,
+  context: UnwrapContext,
+): Promise<LayerResult> {
+  const scratch = createLayerScratch(context);
+  const report = readSigned({
+    cms: cms(),
+    onContent: (chunk) => scratch.write(chunk),
+    readCertificate: readCertificateCached,
+  });
+  if (report.complete && !report.embedded && report.signers.length === 0) {
+    scratch.close();
+    return { layers: [], inner: null, replacesContent: false }; // Certificates only (RFC 8551 §3.8): not a signature.
+  }
+  const hasContent = report.complete && report.embedded;
+  const payload = hasContent ? toPayload(scratch.octets(), getPayloadSettings(message, context)) : null;
+  if (!payload) scratch.close();
+  // `invoice.p7m` with anything but a MIME entity in it is a signed document.
+  if (payload?.isSynthesised && !hasSmimeMessageFileName(message.entity))
+    return {
+      layers: [],
+      inner: null,
+      replacesContent: false,
+      unprocessed: [{ what: 'signed', why: 'form' }],
+    };
+  return toLayerResult(message, await evaluateSignature(report, context), payload);
+}
+
+/**
+ * RFC 8551 §3.5.3. The first part is verified as is, then in canonical form (§3.1.1), because some clients use bare LF
+ * inside encryption.
+ */
+export async function verifyCmsSigned(message: MailContent, context: UnwrapContext): Promise<LayerResult> {
+  const [content, signature] = message.entity.children;
+  if (!content || !signature) throw new Error('multipart/signed must have two parts');
+  const octets = sliceOctets(message.octets, content.start, content.end);
+  const verify = (detached: Iterable<Uint8Array>): SignedReport =>
+    readSigned({
+      cms: decodedBody(message.octets, signature),
+      detached,
+      readCertificate: readCertificateCached,
+    });
+  let report = verify(octets.chunks());
+  if (report.problem === 'bytes-altered' && inspectForTransport(octets.chunks()).hasBareLineEnd) {
+    report = verify(lineEndsToCrlf(octets.chunks()));
+  }
+  return unwrapSignedPart(message, await evaluateSignature(report, context), octets, context);
+}
+
+/** A signature is valid only if it is cryptographically correct, trusted and made by the From address. */
+async function evaluateSignature(report: SignedReport, context: UnwrapContext): Promise<LayerReport> {
+  const [signer] = report.signers;
+  let problem: SignatureProblem | null = report.problem;
+  let identity: SignerIdentity | null = null;
+  let isUnchecked = false;
+  let isIssuerUnknown = false;
+  const timeStamp = signer ? await verifyTimeStamps(signer, context) : null;
+  if (signer?.certificate) {
+    const trustedAtMs = timeStamp?.outcome === 'valid' ? timeStamp.atMs : null;
+    const request: SignerQuery = {
+      certificate: signer.certificate.der,
+      extraCertificates: report.certificates,
+      atMs: trustedAtMs ?? context.atMs,
+      hasTrustedTimeStamp: trustedAtMs === null ? undefined : true,
+    };
+    const response = await validateSigner(context.ports.callMain, request, context.validationRevision);
+    const fromDomain = context.from === null ? null : getDomain(context.from);
+    const includesFromDomain = (domains: readonly string[] = []): boolean =>
+      fromDomain !== null && domains.includes(fromDomain);
+    const isGateway =
+      includesFromDomain(response.gatewayDomains) || includesFromDomain(response.uncheckedGatewayDomains);
+    isUnchecked = isGateway
+      ? !includesFromDomain(response.gatewayDomains)
+      : response.problem === 'revocation-unknown';
+    identity = {
+      ...response.identity,
+      claimedAtMs: signer.signingTimeMs,
+      gatewayOf: isGateway && fromDomain !== null ? fromDomain : undefined,
+    };
+    const isWeak = signer.weak.some(isWeakDigest);
+    isIssuerUnknown = problem === null && !isGateway && !isWeak && response.isIssuerUnknown === true;
+    problem ??= isGateway || isUnchecked ? null : response.problem;
+    problem ??= isWeak ? 'weak-algorithm' : null;
+  } else problem ??= 'signer-certificate-missing'; // A signature without a known signer is never valid.
+  const layer = bindSignatureToSender(
+    {
+      kind: 'signed',
+      technology: 'smime',
+      algorithms: signer?.algorithms ?? [],
+      weak: signer?.weak ?? [],
+      outcome: problem === null ? 'valid' : 'not-verified',
+      problem: problem ?? undefined,
+      unconfirmed: isIssuerUnknown && problem === 'not-trusted' ? 'issuer-unknown' : undefined,
+      signer: identity,
+      whole: true,
+      timeStamp: timeStamp ?? undefined,
+    },
+    context,
+  );
+  const isSenderSignature = addressKey(layer.signer?.addresses[0] ?? '') === addressKey(context.from ?? '');
+  const untrusted = isIssuerUnknown && isSenderSignature ? signer?.certificate : null;
+  if (untrusted)
+    context.offeredKeys?.push({
+      technology: 'smime',
+      fingerprint: untrusted.sha256,
+      certificate: untrusted.der,
+    });
+  if ((layer.outcome === 'valid' || untrusted) && signer && context.from !== null) {
+    await announceSigner(context.ports.callMain, {
+      address: context.from,
+      capabilities: isUnchecked ? null : signer.capabilities,
+      certificate: identity?.fingerprint ?? '',
+      signedAtMs: signer.signingTimeMs,
+      replyCertificate: pickReplyCertificate(signer, report.certificates, context.from),
+      untrustedSigner: untrusted?.der,
+      messageRef: context.messageRef,
+    });
+  }
+  return isUnchecked ? withoutRevocationCheck(layer) : layer;
+}
+
+/** A signature over SHA-1 is never valid. */
+const isWeakDigest = (name: string): boolean => name === 'SHA-1';
+
+async function decompress(message: MailContent, cms: Source, context: UnwrapContext): Promise<LayerResult> {
+  const scratch = createLayerScratch(context);
+  const { budget } = context;
+  const report = await readCompressed({
+    cms: cms(),
+    onContent: (chunk) => scratch.write(chunk),
+    bytesMax: budget.remainingBytes,
+  });
+  budget.remainingBytes -= report.contentBytes;
+  const payload =
+    report.outcome === 'decompressed'
+      ? toPayload(scratch.octets(), getPayloadSettings(message, context))
+      : null;
+  if (!payload) scratch.close();
+  const layers: LayerReport[] = [{ kind: 'compressed', technology: 'smime' }];
+  return { layers, inner: payload?.mail ?? null, replacesContent: payload !== null };
+}

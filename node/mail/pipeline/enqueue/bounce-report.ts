@@ -1,0 +1,126 @@
+/** Builds the bounce for a message. */
+import { hash } from 'node:crypto';
+import type { EnvelopeRecipient } from '#domain/formats/smtp/envelope.ts';
+import type { Language } from '#domain/kernel/language.ts';
+import { enhancedCode } from '#domain/kernel/outcome.ts';
+import { buildDsn } from '#domain/mail/notices/dsn.ts';
+import { findOwningOrganisation, reportDomain } from '#domain/mail/notices/notice.ts';
+import { reportLanguages, translations } from '#domain/mail/notices/report-texts.ts';
+import type { BouncedRecipient, ProtectedMail } from '#domain/mail/stages.ts';
+import { findBrowserOrigin } from '#domain/mail/structure/verdict.ts';
+import type { NoticeTemplate, NoticeText } from '#domain/partners/notices/notice-template.ts';
+import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
+import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
+import { buildQueueId } from '#node/storage/queue/queue-header.ts';
+import { buildQueueHeader, withReportedAddress } from './queue-header.ts';
+
+export interface BouncedMail
+  extends Pick<
+    ProtectedMail,
+    | 'header'
+    | 'entity'
+    | 'bounced'
+    | 'senderLanguage'
+    | 'senderNotices'
+    | 'externalSender'
+    | 'visibleRecipients'
+    | 'outgoing'
+    | 'domainOwners'
+  > {
+  readonly facts: Pick<ProtectedMail['facts'], 'author'>;
+  /** Quote only the message's id and date. */
+  readonly isSecret?: boolean;
+}
+
+/** Builds one report for all failed recipients (RFC 3464). It quotes only header fields. */
+export async function buildBounce(
+  message: BouncedMail,
+  ports: Pick<PipelinePorts, 'settings' | 'callMain'>,
+): Promise<OutgoingCopy | null> {
+  const { dsn } = message.header.envelope;
+  const sender = message.header.envelope.sender ?? message.facts.author;
+  const bounced = message.bounced.filter((entry) => !entry.recipient.notify?.includes('NEVER'));
+  if (bounced.length === 0 || sender === null) return null;
+  const addresses = bounced.map((entry) => entry.recipient.address);
+  // Includes the recipients: a message can bounce in parts, and mail servers drop duplicates by Message-ID.
+  const id = hash('sha256', ['dsn', message.header.spoolId, ...addresses].join('|')).slice(0, 32);
+  const fromDomain = reportDomain(
+    sender,
+    ports.settings.hostname,
+    findOwningOrganisation(sender, message.domainOwners),
+  );
+  const isExternalSender = message.senderLanguage === undefined;
+  const letterhead = await ports.callMain('letterhead', {
+    from: `MAILER-DAEMON@${fromDomain}`,
+    to: isExternalSender ? (addresses[0] ?? sender) : sender, // An external sender sees the domain that they wrote to.
+    language: message.senderLanguage ?? 'en',
+  });
+  const chunks = buildDsn({
+    kind: 'failed',
+    languages: reportLanguages(message.senderLanguage),
+    reportingMta: ports.settings.hostname,
+    fromDomain,
+    letterhead,
+    isExternalSender,
+    sender,
+    envid: dsn.envid ?? null,
+    arrivalMs: message.header.session.receivedAtMs,
+    nowMs: message.header.session.receivedAtMs,
+    messageId: `<${id}@${ports.settings.hostname}>`,
+    boundary: `dsn-${id}`,
+    original: message.entity.header,
+    // RFC 8689 §5. Also, what an external user wrote after signing in must not be quoted to their ordinary mailbox.
+    wasDecrypted:
+      message.isSecret ||
+      message.header.envelope.requireTls ||
+      findBrowserOrigin(message.header.session) !== null,
+    customText: message.senderNotices && getBounceTexts(message.senderNotices),
+    recipients: bounced.map((entry) => ({
+      address: withReportedAddress(entry.recipient, message, ports).knownAs ?? entry.recipient.address,
+      orcpt: entry.recipient.orcpt ?? null,
+      status: enhancedCode(entry.failure),
+      text: formatBounceReason(entry),
+    })),
+  });
+  // Includes the recipients: a second run may bounce more of them, and its report must not be taken for a duplicate.
+  const queueId = buildQueueId(message.header.spoolId, message.outgoing.length, [
+    sender,
+    'dsn',
+    ...addresses,
+  ]);
+  const to: EnvelopeRecipient = { address: sender, notify: ['NEVER'] };
+  const envelope = {
+    ...message.header.envelope,
+    sender: null,
+    recipients: [to],
+    requireTls: false,
+    body: '7BIT' as const,
+    dsn: {},
+  };
+  const header = buildQueueHeader(message, queueId, envelope, message.header.session.zone, 'dsn');
+  return { header, chunks, writtenBy: 'gateway' };
+}
+
+function formatBounceReason({
+  text,
+  failure,
+  explanation,
+}: BouncedRecipient): string | Record<Language, string> {
+  const builtIn = translations(`failures.${failure}`);
+  if (!explanation) return text || builtIn;
+  const withExplanation = (language: Language): string =>
+    `${text || builtIn[language]} ${explanation[language]}`;
+  return {
+    en: withExplanation('en'),
+    de: withExplanation('de'),
+    nl: withExplanation('nl'),
+    fr: withExplanation('fr'),
+  };
+}
+
+const getBounceTexts = ({ en, de, nl, fr }: NoticeTemplate): Record<Language, NoticeText> => ({
+  en: en.returned,
+  de: de.returned,
+  nl: nl.returned,
+  fr: fr.returned,
+});

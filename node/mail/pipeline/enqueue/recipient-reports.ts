@@ -1,0 +1,113 @@
+/** Describes, for the trace, what has become of each recipient and which copies were queued for them. */
+
+import type { OutgoingMail, ProtectedMail } from '#domain/mail/stages.ts';
+import type { RecipientFacts } from '#domain/policy/facts.ts';
+import { isBelowFloor } from '#domain/policy/planning/below-floor.ts';
+import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { missingKeyNotes } from '#domain/policy/planning/plan-first-decision.ts';
+import { describeReasons, type Reason, reason, uniqueReasons } from '#domain/policy/reasons.ts';
+import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
+import {
+  indexRecipientResults,
+  type RecipientReport,
+  type RecipientResult,
+  TLS_LABEL,
+} from '#node/mail/pipeline/contracts/report.ts';
+import type { NeededNotices } from './needed-notices.ts';
+import type { QueueIdsByCopy } from './queue-ids.ts';
+import { createWebmailTracer } from './webmail-copies.ts';
+
+type CopyReport = RecipientReport['copies'][number];
+
+export async function buildRecipientReports(
+  message: ProtectedMail,
+  queueIds: QueueIdsByCopy,
+  neededNotices: NeededNotices,
+  ports: PipelinePorts,
+): Promise<RecipientReport[]> {
+  const copies = await describeCopies(message, queueIds, ports);
+  const getResult = indexRecipientResults(message);
+  return message.plans.map((plan) => ({
+    ...buildRecipientReport(
+      plan,
+      getResult(plan.recipient),
+      copies.get(plan.recipient) ?? [],
+      message.recipientFacts.get(plan.recipient),
+    ),
+    ...neededNotices.forRecipient(plan.recipient),
+  }));
+}
+
+/** By recipient of the received message. */
+async function describeCopies(
+  message: ProtectedMail,
+  queueIdsByCopy: QueueIdsByCopy,
+  ports: PipelinePorts,
+): Promise<Map<string, CopyReport[]>> {
+  const plans = new Map(message.plans.map((plan) => [plan.recipient, plan]));
+  const traceWebmailCopy = await createWebmailTracer(message, ports);
+  const byRecipient = new Map<string, CopyReport[]>();
+  for (const [outgoing, { queueIds, replicaIds }] of queueIdsByCopy) {
+    const addresses = new Set(outgoing.recipients.map(({ address }) => address));
+    for (const recipient of outgoing.originalRecipients) {
+      const plan = plans.get(recipient);
+      const reports = byRecipient.get(recipient) ?? [];
+      byRecipient.set(recipient, reports);
+      reports.push({
+        queueId: queueIds[0]!,
+        deliverTo: findDestination(outgoing, addresses, plan),
+        protection: formatProtectionLabel(outgoing.copy),
+        webmail: traceWebmailCopy(outgoing, plan),
+        replicaIds: replicaIds.length > 0 ? replicaIds : undefined,
+      });
+    }
+  }
+  return byRecipient;
+}
+
+/** Which of a shared copy's `addresses` comes from this plan. `outgoing.copy` belongs to the group's first recipient. */
+function findDestination(
+  outgoing: OutgoingMail,
+  addresses: ReadonlySet<string>,
+  plan: RecipientPlan | undefined,
+): string {
+  const plannedCopy = plan?.copies.find(
+    ({ deliverTo }) => addresses.has(deliverTo) && !(outgoing.isExtraCopy && deliverTo === plan.recipient),
+  );
+  return (plannedCopy ?? outgoing.copy).deliverTo;
+}
+
+function formatProtectionLabel(copy: Copy): string {
+  const { sign, encrypt } = copy.protection;
+  if (copy.untouched && encrypt !== 'tls') return 'untouched';
+  if (encrypt === 'pdf') return sign ? `pdf, carrier signed with ${sign}` : 'pdf';
+  if (encrypt === 'webmail') return 'webmail';
+  if (encrypt === 'tls') return sign ? `${TLS_LABEL}, ${sign} signed` : TLS_LABEL;
+  if (encrypt) return sign ? `${encrypt} signed and encrypted` : `${encrypt} encrypted`;
+  return sign ? `${sign} signed` : 'clear';
+}
+
+/** The distinct notes on how the copies differ from what was requested. */
+function collectNotes(copies: RecipientResult['copies']): Reason[] {
+  return uniqueReasons(copies.flatMap(({ note }) => (note === undefined ? [] : [note])));
+}
+
+function buildRecipientReport(
+  plan: RecipientPlan,
+  { quarantined, bounced, copies: planned }: RecipientResult,
+  copies: RecipientReport['copies'],
+  facts: RecipientFacts | undefined,
+): RecipientReport {
+  const { recipient, rule } = plan;
+  const reasons = describeReasons([
+    ...plan.reasons,
+    ...missingKeyNotes(plan, facts),
+    ...collectNotes(planned),
+    ...(quarantined && isBelowFloor(quarantined.reason) ? [reason('step.belowFloor')] : []),
+  ]);
+  if (quarantined) return { recipient, rule, ...reasons, end: 'hold', why: quarantined.reason, copies };
+  const bounce = bounced ?? (plan.end.kind === 'back-to-sender' ? plan.end : null);
+  if (bounce) return { recipient, rule, ...reasons, end: 'back-to-sender', why: bounce.failure, copies };
+  const end = plan.end.kind === 'deleted' ? 'deleted' : 'delivered';
+  return { recipient, rule, ...reasons, end, why: '', copies };
+}

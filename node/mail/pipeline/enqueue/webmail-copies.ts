@@ -1,0 +1,27 @@
+/** What is kept about a message that goes to webmail, so that it can be recalled. */
+
+import { type OutgoingMail, type ProtectedMail, responsibleSender } from '#domain/mail/stages.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
+import { getOnlinePart } from '#node/mail/pipeline/notify/offer-recall.ts';
+import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
+import { topicDigest } from '#node/partners/webmail-accounts/recall-offer.ts';
+import type { WebmailCopyTrace } from '#node/storage/trace/sent-messages.ts';
+
+type Tracer = (outgoing: OutgoingMail, plan: RecipientPlan | undefined) => WebmailCopyTrace | undefined;
+
+/** Returns a function that gives the trace's details of a copy. */
+export async function createWebmailTracer(
+  message: ProtectedMail,
+  { keys }: Pick<PipelinePorts, 'keys'>,
+): Promise<Tracer> {
+  const author = responsibleSender(message);
+  if (author === null || !message.outgoing.some(({ mailbox }) => mailbox)) return () => undefined;
+  const topic = await topicDigest(keys, author, message.facts.subject);
+  return ({ mailbox, copy }, plan) => {
+    if (!mailbox) return undefined;
+    const { record, item } = mailbox.delivery as Delivery;
+    const part = getOnlinePart(copy, plan);
+    return { mailbox: record.mailbox, part, expiresAtMs: item?.expiresAtMs ?? null, author, topic };
+  };
+}

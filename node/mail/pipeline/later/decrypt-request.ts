@@ -1,0 +1,258 @@
+/**
+ * Handles a message to the decrypt address (docs/guides/decrypt-later.md).
+ *
+ * An internal sender can be forged, so the sender only selects a user: that user's keys are tried, and that user's mailbox gets
+ * the results and the reply. A forger learns nothing, not even whether decryption succeeded.
+ */
+
+import { addressKey, parseMailbox } from '#domain/formats/address/address.ts';
+import { firstValue, type Header } from '#domain/formats/mime/header.ts';
+import { sanitizeLine } from '#domain/formats/mime/subject.ts';
+import { isRewrittenSender } from '#domain/mail/author.ts';
+import { getHeaderAddresses } from '#domain/mail/author-claim.ts';
+import {
+  findOwningOrganisation,
+  isAutomatic,
+  NOTICE_HEADER,
+  reportDomain,
+} from '#domain/mail/notices/notice.ts';
+import type { OutgoingNotice, ParsedMail, QuarantinedRecipient } from '#domain/mail/stages.ts';
+import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
+import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
+import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
+import { type Classified, classify } from '#node/mail/pipeline/classify/gather-facts.ts';
+import { buildNoticeMessageId, type PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
+import type { MessageReport, RecipientReport } from '#node/mail/pipeline/contracts/report.ts';
+import type { PolicySnapshot, RequestFacts } from '#node/mail/pipeline/contracts/requests.ts';
+import { enqueueMessage } from '#node/mail/pipeline/enqueue/enqueue.ts';
+import { composeNotice } from '#node/mail/pipeline/notify/compose-notice.ts';
+import { type DecryptedItem, decryptItems, ITEMS_MAX } from './decrypt-items.ts';
+import { hasPlaintext } from './decrypt-stored-message.ts';
+import { buildOwnerCopy, DECRYPT_MARK, type OwnerCopy } from './owner-copy.ts';
+
+const LABEL_CHARS_MAX = 100;
+
+type ClassifiedRequest = Classified<PolicySnapshot>;
+
+interface ItemResult extends Omit<DecryptedItem, 'outcome'> {
+  readonly outcome: DecryptedItem['outcome'] | 'refused';
+  readonly copy: OwnerCopy | null;
+}
+
+/** What happens to the request. */
+interface RequestOutcome extends Pick<RecipientPlan, 'end' | 'reasons' | 'rule'> {
+  readonly results: readonly ItemResult[];
+  readonly notices: readonly OutgoingNotice[];
+}
+
+/**
+ * Decrypts, and returns the function that queues the reply. Nothing has been sent if this throws because it has to wait.
+ * The envelope of `parsed` has the decrypt address as its only recipient.
+ */
+export async function prepareDecryptReply(
+  parsed: ParsedMail,
+  requestFacts: RequestFacts<PolicySnapshot>,
+  ports: PipelinePorts,
+): Promise<(isRetry: boolean) => Promise<MessageReport>> {
+  const { request, owner } = await identifyOwner(parsed, requestFacts, ports);
+  const result = await processRequest(parsed, request, owner, requestFacts, ports);
+  return (isRetry) => enqueueReply(parsed, request, result, isRetry, ports);
+}
+
+async function enqueueReply(
+  { header, entity, octets }: ParsedMail,
+  request: ClassifiedRequest,
+  result: RequestOutcome,
+  isRetry: boolean,
+  ports: PipelinePorts,
+): Promise<MessageReport> {
+  const { facts, policy } = request;
+  const { end, rule, reasons, results, notices } = result;
+  const copies: RecipientReport['copies'][number][] = [];
+  for (const { copy } of end.kind === 'delivered' ? results : []) {
+    if (copy?.kind !== 'ready') continue;
+    const { recipients } = await enqueueMessage(copy.mail, false, ports);
+    copies.push(...recipients.flatMap((recipient) => recipient.copies));
+  }
+  const { recipients } = header.envelope;
+  const quarantined =
+    end.kind === 'hold'
+      ? recipients.map(
+          (recipient): QuarantinedRecipient => ({
+            recipient,
+            reason: end.reason,
+            waitsFor: [],
+            rule: end.byRule && rule ? rule : undefined,
+          }),
+        )
+      : [];
+  const queued = await enqueueMessage(
+    {
+      ...request.mail,
+      header,
+      versions: new Map(),
+      plans: recipients.map(({ address }) => ({ recipient: address, rule, copies: [], end, reasons })),
+      floors: new Map(),
+      outgoing: [],
+      bounced: [],
+      quarantined,
+      notices,
+      externalSender: null,
+      domainOwners: facts.domainOwners,
+      cloud: facts.cloud,
+    },
+    isRetry,
+    ports,
+  );
+  return {
+    spoolId: header.spoolId,
+    messageId: firstValue(entity.header, 'message-id') ?? '',
+    sender: header.envelope.sender,
+    sizeBytes: octets.sizeBytes,
+    position: facts.position,
+    ruleBookPosition: policy.position,
+    verdict: (results.find(({ copy }) => !copy) ?? results[0])?.message?.version.verdict ?? NO_PROTECTION,
+    recipients: queued.recipients.map((recipient) => ({ ...recipient, copies })),
+    reports: queued.reports.length > 0 ? queued.reports : undefined,
+    stages: [],
+  };
+}
+
+/** The owner is the envelope sender or, if a mail server kept the original one when redirecting, the user in Resent-From. */
+async function identifyOwner(
+  parsed: ParsedMail,
+  requestFacts: RequestFacts<PolicySnapshot>,
+  { callMain }: PipelinePorts,
+): Promise<{ readonly request: ClassifiedRequest; readonly owner: string | null }> {
+  const { envelope, session } = parsed.header;
+  const classifyAs = (sender: string | null): Promise<ClassifiedRequest> =>
+    classify(
+      { ...parsed, header: { ...parsed.header, envelope: { ...envelope, sender } } },
+      requestFacts,
+      (addresses) => callMain('lookUpUsers', { addresses }),
+    );
+  const [resentFrom = null] = getHeaderAddresses(parsed.entity.header, ['resent-from']);
+  const isInternal = session.zone === 'inside' && session.cloud?.by !== 'stranger';
+  for (const owner of isInternal ? [envelope.sender, resentFrom] : []) {
+    if (owner === null || isRewrittenSender(owner) || parseDomainKeysAddress(owner) !== null) continue;
+    // An envelope sender may contain a route: a mail server relays `user+x%elsewhere@domain` to another domain.
+    if (!parseMailbox(owner).ok) continue;
+    if (envelope.recipients.some(({ address }) => addressKey(address) === addressKey(owner))) continue;
+    const request = await classifyAs(owner);
+    if (request.facts.sender?.isInternal) return { request, owner };
+  }
+  return { request: await classifyAs(envelope.sender), owner: null };
+}
+
+/** A resent message keeps the Auto-Submitted field of the original. */
+const isAutomaticRequest = (sender: string | null, header: Header): boolean =>
+  sender === null ||
+  firstValue(header, NOTICE_HEADER.toLowerCase()) !== null ||
+  (isAutomatic(header) && firstValue(header, 'resent-from') === null);
+
+async function processRequest(
+  { header, entity }: ParsedMail,
+  request: ClassifiedRequest,
+  owner: string | null,
+  requestFacts: RequestFacts<PolicySnapshot>,
+  ports: PipelinePorts,
+): Promise<RequestOutcome> {
+  const noReply = { rule: null, results: [], notices: [] };
+  if (header.session.zone === 'inside' && isAutomaticRequest(header.envelope.sender, entity.header))
+    return { ...noReply, end: { kind: 'deleted' }, reasons: [reason('decrypt.automatic')] };
+  if (owner === null) {
+    const quarantineReason = reason('decrypt.notFromUser');
+    return {
+      ...noReply,
+      end: { kind: 'hold', reason: formatReason(quarantineReason) },
+      reasons: [quarantineReason],
+    };
+  }
+  const address = ports.settings.decryptAddress ?? '';
+  const language = request.facts.senderLanguage ?? 'en';
+  const { items, isTruncated } = await decryptItems(
+    { mail: request.mail, owner, address, language },
+    requestFacts,
+    ports,
+  );
+  const results: ItemResult[] = [];
+  for (const [index, item] of items.entries()) {
+    const { message } = item;
+    const copy =
+      message && hasPlaintext(message.outcome) ? await buildOwnerCopy(message, owner, index, ports) : null;
+    results.push({ ...item, copy, outcome: copy?.kind === 'refused' ? 'refused' : item.outcome });
+  }
+  const reasons: Reason[] = [reason('decrypt.requested', { owner })];
+  const t = noticeTexts(language);
+
+  // The request is quarantined as a whole, so that releasing it delivers nothing twice.
+  const quarantined = results.map(({ copy }) => copy).find((copy) => copy?.kind === 'hold');
+  if (quarantined) {
+    const { rule } = quarantined;
+    return {
+      end: { kind: 'hold', reason: quarantined.reason, byRule: quarantined.byRule || undefined },
+      rule,
+      reasons: rule === null ? reasons : [...reasons, reason('step.rule', { rule })],
+      results,
+      notices: await buildReply(owner, 'held', [t('decrypt.held')], request, ports),
+    };
+  }
+
+  for (const [i, { outcome, copy }] of results.entries()) {
+    reasons.push(reason('decrypt.item', { number: i + 1, outcome: reason(`decrypt.outcome.${outcome}`) }));
+    if (copy?.rule) reasons.push(reason('step.rule', { rule: copy.rule }));
+  }
+  if (results.length === 0) reasons.push(reason('decrypt.nothingFound'));
+  if (isTruncated) reasons.push(reason('decrypt.tooMany', { limit: ITEMS_MAX }));
+  const lines = results.map(({ label, outcome }, i) => {
+    const name = sanitizeLine(label).slice(0, LABEL_CHARS_MAX) || t('decrypt.unnamed');
+    return `${i + 1}. ${name}\n${t(`decrypt.outcome.${outcome}`)}`;
+  });
+  const paragraphs = [
+    ...(lines.length > 0 ? [t('decrypt.intro'), ...lines] : [t('decrypt.nothingFound')]),
+    ...(isTruncated ? [t('decrypt.tooMany', { limit: ITEMS_MAX })] : []),
+  ];
+  const isComplete =
+    !isTruncated && results.length > 0 && results.every(({ outcome }) => outcome === 'decrypted');
+  return {
+    end: { kind: results.some(({ copy }) => copy?.kind === 'ready') ? 'delivered' : 'deleted' },
+    rule: null,
+    reasons,
+    results,
+    notices: isComplete ? [] : await buildReply(owner, 'results', paragraphs, request, ports),
+  };
+}
+
+/** Limited like the alerts of a rule, which also ends a loop through a mailbox that forwards everything. */
+async function buildReply(
+  to: string,
+  kind: 'held' | 'results',
+  paragraphs: readonly string[],
+  { mail, facts }: ClassifiedRequest,
+  ports: PipelinePorts,
+): Promise<OutgoingNotice[]> {
+  const quota = await ports.callMain('takeAlertQuota', { to: addressKey(to), rules: '\ndecrypt requests' });
+  if (quota.kind === 'silent') return [];
+  const language = facts.senderLanguage ?? 'en';
+  const t = noticeTexts(language);
+  const key = `decrypt ${kind}`;
+  const pause = quota.kind === 'pause' ? [t('decrypt.pause')] : [];
+  const chunks = await composeNotice(mail, ports, {
+    kind: 'decrypt',
+    language,
+    from: `MAILER-DAEMON@${reportDomain(to, ports.settings.hostname, findOwningOrganisation(to, facts.domainOwners))}`,
+    fromName: t('sender.fromName'),
+    to,
+    content: {
+      subject: t('decrypt.subject'),
+      text: [...paragraphs, ...pause, t('sender.closing')].join('\n\n'),
+    },
+    messageId: buildNoticeMessageId(mail, [key, to], ports),
+    isReply: true,
+    original: mail.entity.header,
+    mark: DECRYPT_MARK,
+  });
+  return [{ key, kind: 'notice', sender: null, to, zone: 'inside', chunks }];
+}

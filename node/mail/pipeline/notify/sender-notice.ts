@@ -1,0 +1,329 @@
+/**
+ * Builds the single notice to a message's sender: what each recipient received, if a rule requests that or the content
+ * decided it, and any PDF or webmail passwords.
+ *
+ * It goes from the null sender to the internal author, and to whoever sent the message on the author's behalf. Automatic messages, lists and bounces get no notice (RFC 3834
+ * §2), except to convey a password, which nobody else knows.
+ * The messenger is an external service, such as an SMS gateway, that delivers passwords to recipients.
+ */
+
+import { addressKey } from '#domain/formats/address/address.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import { removeCommands } from '#domain/formats/mime/subject.ts';
+import { findAssistant } from '#domain/mail/assistant.ts';
+import { isRewrittenSender } from '#domain/mail/author.ts';
+import { canAutoReply, findOwningOrganisation, reportDomain } from '#domain/mail/notices/notice.ts';
+import { type OutgoingNotice, type ProtectedMail, responsibleSender } from '#domain/mail/stages.ts';
+import { hasCalendar } from '#domain/mail/structure/meeting-request.ts';
+import { detectWholeEncryption } from '#domain/mail/structure/whole-encryption.ts';
+import { formatZonedTime, parseDateFieldMs } from '#domain/partners/notices/date-format.ts';
+import {
+  buildSenderNotice,
+  type NoticePassword,
+  type RecipientOutcome,
+  type SenderNotice,
+} from '#domain/partners/webmail/sender-notice.ts';
+import { PROOF_COMMAND } from '#domain/policy/commands/key-commands.ts';
+import type { RecipientFacts } from '#domain/policy/facts.ts';
+import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { includesReason } from '#domain/policy/reasons.ts';
+import { filesUsePdfPassword, getMailboxSignInMethods } from '#domain/policy/steps/sign-in.ts';
+import { buildNoticeMessageId, type PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
+import { indexRecipientResults, type RecipientResult } from '#node/mail/pipeline/contracts/report.ts';
+import type { FactsResponse } from '#node/mail/pipeline/contracts/requests.ts';
+import type {
+  MailboxAccess,
+  PdfAccess,
+  RewrittenMail,
+} from '#node/mail/pipeline/contracts/rewritten-mail.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
+import { composeNotice } from './compose-notice.ts';
+import { isDueToRepeatedSubject, listExplainedFindings, takeContentNoticeQuota } from './content-notice.ts';
+import { findExpiryProblem, isRecallable, offerRecall } from './offer-recall.ts';
+
+type MessageWithoutNotices = Omit<ProtectedMail, 'notices'>;
+type Access = Pick<RewrittenMail, 'passwords' | 'mailboxes' | 'numberOutcome'>;
+
+export async function buildSenderNotices(
+  message: MessageWithoutNotices,
+  access: Access,
+  commandWords: ReadonlySet<string>,
+  { senderControlUrl }: Pick<FactsResponse, 'senderControlUrl'>,
+  ports: PipelinePorts,
+): Promise<OutgoingNotice[]> {
+  const sender = responsibleSender(message);
+  if (sender === null) return [];
+  const hasPasswordUpdate =
+    [...access.passwords.values()].some(
+      ({ response }) =>
+        response.kind === 'deferred' || response.isNew || response.subjectPasswordProblem !== null,
+    ) ||
+    [...access.mailboxes.values()].some(({ response }) => response.kind === 'deferred' || response.isNew);
+  const { pdfWaited = false } = message.header;
+  const wasReleased = pdfWaited && message.outgoing.length > 0;
+  const quota = canNotify(message) ? await takeContentNoticeQuota(message, sender, ports) : null;
+  const acknowledges = shouldAcknowledge(message) || (quota !== null && quota.kind !== 'silent');
+  const pausedUntilMs = quota?.kind === 'pause' ? quota.untilMs : undefined;
+  const offersControl =
+    senderControlUrl !== undefined &&
+    canNotify(message) &&
+    (isRecallable(message) || findExpiryProblem(message) !== undefined);
+  const isNeeded =
+    hasPasswordUpdate ||
+    access.numberOutcome ||
+    wasReleased ||
+    acknowledges ||
+    offersControl ||
+    shouldReportMissingProof(message, sender);
+  if (!isNeeded && !(await shouldReportMissingSignature(message, sender, ports))) return [];
+  // A notice about a copy that is bound to TLS promises another one if the connection fails.
+  const isFollowedUp = acknowledges || message.outgoing.some(({ copy }) => copy.protection.encrypt === 'tls');
+  const notices: OutgoingNotice[] = [];
+  for (const to of [sender, findAssistant(message)].filter((address) => address !== null)) {
+    const notice = await composeSenderNotice(
+      to,
+      message,
+      { ...access, pausedUntilMs },
+      commandWords,
+      senderControlUrl ?? null,
+      ports,
+    );
+    notices.push(isFollowedUp ? { ...notice, ruleNotices: ['acknowledge'] } : notice);
+  }
+  return notices;
+}
+
+function canNotify({ header, facts, entity }: MessageWithoutNotices): boolean {
+  const { sender, recipients } = header.envelope;
+  if (facts.author === null || !canAutoReply(sender, entity.header)) return false;
+  return !recipients.every(({ notify }) => notify?.includes('NEVER'));
+}
+
+const lacksProof = ({ proof, end }: RecipientPlan, { facts }: MessageWithoutNotices): boolean =>
+  facts.commands.has(PROOF_COMMAND) && proof === undefined && end.kind === 'delivered';
+
+/** A message without an internal author counts too, as long as one of our users sent it. */
+function shouldReportMissingProof(message: MessageWithoutNotices, sender: string): boolean {
+  const { header, facts, entity, plans } = message;
+  if (!plans.some((plan) => lacksProof(plan, message))) return false;
+  if (facts.automatic !== undefined || facts.isAutomaticResponse) return false;
+  const isOurUser = facts.senderIsOurs && !isRewrittenSender(sender);
+  return isOurUser && canAutoReply(header.envelope.sender, entity.header);
+}
+
+/** The From address that the author may not sign as. A forwarded meeting has its organiser there, which is no mistake. */
+function findUnsignedFrom({ outgoing, facts, entity }: MessageWithoutNotices): string | undefined {
+  if (!outgoing.some(({ copy }) => copy.protection.lacksSignature)) return undefined;
+  const isForwardedMeeting = firstValue(entity.header, 'sender') !== null && hasCalendar(entity);
+  return isForwardedMeeting ? undefined : facts.mismatchedFrom;
+}
+
+/** Once a day, because someone who works in a shared mailbox sends every message this way. */
+async function shouldReportMissingSignature(
+  message: MessageWithoutNotices,
+  sender: string,
+  { callMain }: PipelinePorts,
+): Promise<boolean> {
+  if (findUnsignedFrom(message) === undefined || !canNotify(message)) return false;
+  const quota = await callMain('takeAlertQuota', {
+    to: addressKey(sender),
+    rules: '\nnot signed',
+    isDaily: true,
+  });
+  return quota.kind === 'send';
+}
+
+/** Once, and again when a waiting message is released, because its sender still believes it is waiting. */
+function shouldAcknowledge(message: MessageWithoutNotices): boolean {
+  const { header, plans, outgoing } = message;
+  if (!canNotify(message)) return false;
+  const wasQueued = header.tlsFailure !== undefined || header.redecisions !== undefined;
+  const isNowQuarantined = wasQueued && message.quarantined.length > 0;
+  if (header.told?.includes('acknowledge')) return outgoing.length > 0 || isNowQuarantined; // legacy name
+  return plans.some(({ asks }) => asks?.acknowledge);
+}
+
+async function composeSenderNotice(
+  sender: string,
+  message: MessageWithoutNotices,
+  access: Access & Pick<SenderNotice, 'pausedUntilMs'>,
+  commandWords: ReadonlySet<string>,
+  /** Null if the policy does not offer the recall page. */
+  webmailUrl: string | null,
+  ports: PipelinePorts,
+): Promise<OutgoingNotice> {
+  const responses = [...access.passwords.values()].map(({ response }) => response);
+  const language = responses[0]?.senderLanguage ?? message.senderLanguage ?? 'en';
+  // Distinct from the earlier notices that the message was waiting, or it would be dropped as a duplicate.
+  const { envelope, pdfWaited, told: notified } = message.header; // legacy name
+  const keySuffix =
+    (pdfWaited ?? notified) ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}` : '';
+  const key = `pdf-notice${keySuffix}${message.outgoing.length === 0 ? ' waiting' : ''}${formatNewPasswordIds(access)}`;
+  const sentAtMs =
+    parseDateFieldMs(firstValue(message.entity.header, 'date') ?? '') ?? message.header.session.receivedAtMs;
+  const getResult = indexRecipientResults(message);
+  const isHidden = message.plans.some(({ asks }) => asks?.hidesSubject);
+  const fullSubject = removeCommands(message.facts.subject, commandWords);
+  const subject = isHidden ? '' : fullSubject;
+  const findings = message.facts.author === null ? [] : listExplainedFindings(message);
+  const gateway = `MAILER-DAEMON@${reportDomain(sender, ports.settings.hostname, findOwningOrganisation(sender, message.domainOwners))}`;
+  const messageId = buildNoticeMessageId(message, [key, sender], ports);
+  const offer = await offerRecall(
+    message,
+    { to: sender, subject, gateway, webmailUrl, language, messageId },
+    ports,
+  );
+  const recipients = message.plans.map((plan) => ({
+    address: plan.recipient,
+    outcome: {
+      ...toRecipientOutcome(plan.recipient, getResult(plan.recipient), message, access),
+      lacksProof: lacksProof(plan, message),
+    },
+  }));
+  const { fromName, ...content } = buildSenderNotice({
+    language,
+    // The author did not ask for the encryption, and must be able to tell which message is meant.
+    subject: findings.length > 0 ? fullSubject : subject,
+    timeZone: resolveTimeZone(ports.settings),
+    sentAt: formatZonedTime(sentAtMs, language, resolveTimeZone(ports.settings)),
+    recipients,
+    customText: message.senderNotices?.[language].acknowledge,
+    recall: offer?.facts,
+    findings,
+    repeatsSubject: message.plans.some((plan) => isDueToRepeatedSubject(message.facts, plan)),
+    notSignedAs: findUnsignedFrom(message),
+    pausedUntilMs: access.pausedUntilMs,
+    expiryProblem: webmailUrl === null ? undefined : findExpiryProblem(message),
+    numberOutcome: access.numberOutcome ?? null,
+    subjectPasswordProblem:
+      responses.find(({ subjectPasswordProblem }) => subjectPasswordProblem !== null)
+        ?.subjectPasswordProblem ?? null,
+  });
+  const chunks = await composeNotice(message, ports, {
+    kind: 'acknowledge',
+    language,
+    from: gateway,
+    fromName,
+    to: sender,
+    content,
+    messageId: offer?.messageId ?? messageId,
+    isReply: true,
+    original: message.entity.header,
+  });
+  const passwordRecipients = recipients
+    .filter(({ outcome }) => needsPassword(outcome))
+    .map(({ address }) => address);
+  return { key, kind: 'notice', sender: null, to: sender, zone: 'inside', chunks, passwordRecipients };
+}
+
+/** Whether the recipient depends on a password that the sender is given now. */
+function needsPassword(outcome: RecipientOutcome): boolean {
+  if (outcome.kind === 'pdf' && outcome.password.kind === 'disclosed') return true;
+  const password = outcome.kind === 'webmail' ? outcome.password : outcome.files;
+  return password?.kind === 'disclosed' && !outcome.codes?.length;
+}
+
+/** A repeated run may need another new password, whose notice must not be dropped as a duplicate of the first. */
+function formatNewPasswordIds({ passwords, mailboxes }: Access): string {
+  let ids = '';
+  for (const { response } of [...passwords.values(), ...mailboxes.values()]) {
+    if (response.kind !== 'ready' || !response.isNew) continue;
+    ids += ` ${response.stream}#${'version' in response ? response.version : response.password}`;
+  }
+  return ids;
+}
+
+/** The outcome for a recipient, from their own copy or else the last redirected one. */
+function toRecipientOutcome(
+  recipient: string,
+  { quarantined, bounced, copies }: RecipientResult,
+  message: MessageWithoutNotices,
+  { passwords, mailboxes }: Access,
+): RecipientOutcome {
+  const mailbox = mailboxes.get(recipient);
+  const pdf = passwords.get(recipient);
+  const deferral = [mailbox, pdf].find((entry) => entry?.response.kind === 'deferred')?.response;
+  if (deferral?.kind === 'deferred') {
+    return deferral.reason === 'registration'
+      ? { kind: 'registration', until: deferral.untilMs }
+      : { kind: 'waiting' };
+  }
+  if (quarantined || bounced) {
+    const pdfPassword = pdf && describePdfPassword(pdf);
+    const mailboxPassword = mailbox && describeMailboxPassword(mailbox);
+    return {
+      kind: quarantined ? 'held' : 'returned',
+      futurePassword: pdfPassword?.kind === 'disclosed' ? pdfPassword : undefined,
+      futureMailboxPassword: mailboxPassword?.kind === 'disclosed' ? mailboxPassword : undefined,
+    };
+  }
+  const outgoingCopy = copies.find(({ copy }) => copy.deliverTo === recipient) ?? copies.at(-1);
+  if (!outgoingCopy) return { kind: 'deleted' };
+  const linkedFiles = outgoingCopy.copy.linksFiles && mailbox ? describeMailboxPassword(mailbox) : null;
+  const isWithPdf = copies.some(({ copy }) => filesUsePdfPassword(copy)) && pdf?.mailbox !== undefined;
+  const signIn =
+    outgoingCopy.copy.linksFiles || outgoingCopy.copy.protection.encrypt === 'webmail'
+      ? getMailboxSignInMethods(outgoingCopy.copy)
+      : [];
+  const codes = signIn.includes('password') ? signIn.filter((method) => method !== 'password') : [];
+  return {
+    ...toDeliveryOutcome(outgoingCopy, message, pdf, mailbox),
+    codes: mailbox ? codes : undefined,
+    files: linkedFiles ?? (isWithPdf ? { kind: 'pdf' } : undefined),
+    hasUntrustedKey: hasUntrustedKey(outgoingCopy.copy, message.recipientFacts.get(recipient)),
+  };
+}
+
+/** Explains why a reply to a signed or encrypted message has become a PDF or a webmail message. */
+function hasUntrustedKey({ protection }: Copy, recipient: RecipientFacts | undefined): boolean {
+  const { encrypt, preferred = [] } = protection;
+  if (!recipient || (encrypt !== 'pdf' && encrypt !== 'webmail')) return false;
+  return preferred.some(
+    (method) =>
+      (method === 'smime' || method === 'openpgp') &&
+      includesReason(recipient.impossibleBecause[method], 'unusable.not-trusted'),
+  );
+}
+
+function toDeliveryOutcome(
+  outgoingCopy: MessageWithoutNotices['outgoing'][number],
+  message: MessageWithoutNotices,
+  pdf: PdfAccess | undefined,
+  mailbox: MailboxAccess | undefined,
+): RecipientOutcome {
+  const { encrypt, sign } = outgoingCopy.copy.protection;
+  if (encrypt === 'pdf' && pdf) return { kind: 'pdf', password: describePdfPassword(pdf) };
+  if (encrypt === 'webmail' && mailbox)
+    return { kind: 'webmail', password: describeMailboxPassword(mailbox) };
+  if (outgoingCopy.zone === 'inside') return { kind: 'inside' };
+  const kind =
+    encrypt === 'smime' || encrypt === 'openpgp' || encrypt === 'tls'
+      ? encrypt
+      : detectSenderEncryption(message);
+  // An S/MIME signature inside OpenPGP is removed if it is opaque, and otherwise not shown.
+  const { isSigned, clientSignature } = message.facts;
+  const keepsClientSignature = isSigned && !(encrypt === 'openpgp' && clientSignature === 'smime');
+  return { kind, isSigned: sign !== null || keepsClientSignature };
+}
+
+function describePdfPassword({ response, password }: PdfAccess): NoticePassword {
+  if (response.kind !== 'ready' || response.origin === 'chosen') return { kind: 'chosen' };
+  const { issuedAtMs } = response;
+  if (password === null || !response.isNew)
+    return issuedAtMs === undefined ? { kind: 'known' } : { kind: 'dated', issuedAtMs };
+  if (response.origin === 'stated') return { kind: 'stated' };
+  if (response.delivery !== 'sender') return { kind: response.delivery };
+  return { kind: 'disclosed', text: password, isRenewed: response.isRenewed };
+}
+
+function describeMailboxPassword({ response, password }: MailboxAccess): NoticePassword {
+  if (response.kind === 'ready' && response.isCodeOnly && !response.isNew) return { kind: 'code' };
+  if (response.kind !== 'ready' || response.hasOwnPassword) return { kind: 'chosen' };
+  if (!response.isNew) return { kind: 'given' };
+  if (password === null) return { kind: response.delivery === 'sms' ? 'sms' : 'messenger' };
+  return { kind: 'disclosed', text: password, isRenewed: response.isRenewed };
+}
+
+/** A message that the author's client encrypted is not encrypted again. */
+const detectSenderEncryption = ({ octets, entity }: MessageWithoutNotices): 'smime' | 'openpgp' | 'clear' =>
+  detectWholeEncryption(octets, entity) ?? 'clear';

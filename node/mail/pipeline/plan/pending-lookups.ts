@@ -1,0 +1,75 @@
+/**
+ * A message waits in the spool while its plan depends on a key or revocation lookup that failed. The wait counts from its
+ * arrival or its release past a rule, so a restart does not extend it.
+ *
+ * Other recipients do not wait: the affected ones are split off into a quarantine entry, which
+ * node/mail/protect/quarantine/release-watcher.ts returns to the spool at once.
+ */
+
+import type { ClassifiedMail } from '#domain/mail/stages.ts';
+import type { FailedLookup } from '#domain/policy/facts.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
+
+/** Defers the message (node/mail/workers/fault.ts). */
+class DirectoryPendingError extends Error {
+  readonly code = 'person-unknown-yet';
+}
+
+/** The reason for a quarantine entry that only separates waiting recipients from the others. */
+export const LOOKUP_PENDING = 'lookup-pending';
+
+/** The message is retried (node/mail/workers/fault.ts). */
+class LookupPendingError extends Error {
+  readonly code = LOOKUP_PENDING;
+}
+
+/** Adds failed key searches (by address) and the administrator's choice to what the rules see. */
+export function withFailedLookups(
+  message: ClassifiedMail,
+  searches: ReadonlyMap<string, FailedLookup>,
+  allowsUnencrypted: boolean,
+): ClassifiedMail {
+  if (searches.size === 0 && !allowsUnencrypted) return message;
+  const recipientFacts = new Map(message.recipientFacts);
+  for (const [address, facts] of message.recipientFacts) {
+    const search = searches.get(address);
+    const failed = [...(facts.failedLookups ?? []), ...(search ? [search] : [])];
+    const failedLookups = failed.map((lookup) =>
+      allowsUnencrypted ? { ...lookup, allowsUnencrypted } : lookup,
+    );
+    if (failed.length > 0) recipientFacts.set(address, { ...facts, failedLookups });
+  }
+  return { ...message, recipientFacts };
+}
+
+/** Returns the plans to carry out now. Throws if every recipient has to wait. */
+export function waitForLookups(
+  plans: readonly RecipientPlan[],
+  waitedMs: number,
+  waitMs: number,
+): readonly RecipientPlan[] {
+  // A clock that was set back must not extend the wait.
+  if (Math.abs(waitedMs) >= waitMs) return plans;
+  if (plans.length > 0 && plans.every(({ awaitsLookup }) => awaitsLookup))
+    throw new LookupPendingError(formatReason(plans[0]?.awaitsLookup ?? ''));
+  return plans.map((plan) => {
+    const { recipient, rule, awaitsLookup } = plan;
+    if (!awaitsLookup) return plan;
+    const end = { kind: 'hold', reason: LOOKUP_PENDING } as const;
+    return { recipient, rule, copies: [], end, reasons: [awaitsLookup] };
+  });
+}
+
+/** Defers a message, for a limited time, while a directory lookup that its rule depends on is unanswered. */
+export function waitForDirectory(
+  plans: readonly RecipientPlan[],
+  receivedAtMs: number,
+  nowMs: number,
+  slackMs = 0,
+): void {
+  // A clock that was set back must not extend the wait.
+  const waitedMs = Math.abs(nowMs - receivedAtMs);
+  for (const { inDoubt } of plans)
+    if (inDoubt && waitedMs < inDoubt.waitMs + slackMs) throw new DirectoryPendingError(inDoubt.why);
+}

@@ -1,0 +1,95 @@
+/** Stage `plan`: applies the rules, then handles messages that must wait or that the gateway answers itself. */
+
+import type { Zone } from '#domain/formats/smtp/envelope.ts';
+import type { DecryptedMail, OutgoingNotice, PlannedMail } from '#domain/mail/stages.ts';
+import type { DecisionRecord } from '#domain/policy/planning/decision-record.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { methodName, type Reason, reason } from '#domain/policy/reasons.ts';
+import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
+import type { PolicyContext, PolicySnapshot } from '#node/mail/pipeline/contracts/requests.ts';
+import { decideWithScan } from '#node/mail/pipeline/scan/scan.ts';
+import { respondToChallenge } from './acme-challenge.ts';
+import { keepQuarantined } from './adopted-message.ts';
+import { decideMessage } from './decide.ts';
+import { bounceRejectedReset } from './password-reset.ts';
+import { waitForDirectory, waitForLookups } from './pending-lookups.ts';
+import { handleRecall } from './recall.ts';
+import { withTlsFacts } from './tls-facts.ts';
+
+interface PlanResult {
+  readonly mail: PlannedMail;
+  /** Replies to ACME challenges. */
+  readonly notices: readonly OutgoingNotice[];
+  /** The decision record; null if none is kept. */
+  readonly record: DecisionRecord | null;
+}
+
+/** Throws if the message has to wait in the spool for a directory, a key lookup or a virus scanner. */
+export async function planDelivery(
+  message: DecryptedMail,
+  policyContext: PolicyContext<PolicySnapshot>,
+  ports: PipelinePorts,
+): Promise<PlanResult> {
+  const { session, releasedAtMs } = message.header;
+  const decided = await decideWithScan(
+    await withTlsFacts(message, policyContext, ports),
+    (scanned) => decideMessage(scanned, policyContext, ports.settings.recordsDecisions),
+    ports,
+  );
+  let plans = keepQuarantined(decided.plans, ports.progressEntries);
+  const { clockUncertainty, clockSlackMs = 0 } = policyContext.facts;
+  const slackMs = clockUncertainty ? Infinity : clockSlackMs; // A wrong clock may be the very cause of a failed lookup.
+  waitForDirectory(plans, session.receivedAtMs, Date.now(), slackMs);
+  const waitedMs = Date.now() - (releasedAtMs ?? session.receivedAtMs);
+  plans = waitForLookups(plans, waitedMs, (ports.settings.lookups?.waitMs ?? 0) + slackMs);
+  const challenge = await respondToChallenge(message, plans, ports);
+  plans = await handleRecall(message, challenge.plans, policyContext.facts, ports);
+  plans = bounceRejectedReset(message, plans, policyContext.facts);
+  if (policyContext.facts.hasFallbackMarks)
+    plans = plans.map((plan) => ({
+      ...plan,
+      reasons: [...plan.reasons, reason('step.conversationPresumed')],
+    }));
+  plans = await generateMissingKeys(plans, session.zone, ports);
+  return {
+    mail: { ...message, plans, floors: decided.floors },
+    notices: challenge.notices,
+    record: decided.record,
+  };
+}
+
+/**
+ * Generates missing keys that rules request. The message does not need them, so a failure only adds a
+ * reason to its plan. `zone` is the message's zone.
+ */
+async function generateMissingKeys(
+  plans: readonly RecipientPlan[],
+  zone: Zone,
+  { callMain }: Pick<PipelinePorts, 'callMain'>,
+): Promise<RecipientPlan[]> {
+  const generations = new Map<string, Promise<Reason | null>>();
+  const generate = async (address: string, method: 'smime' | 'openpgp'): Promise<Reason | null> => {
+    const failed = (cause: Reason): Reason =>
+      reason('step.keyNotGenerated', { method: methodName(method), address, cause });
+    try {
+      const keys = await callMain('signingKeys', { address, method, isExternalSender: zone === 'outside' });
+      return keys[method] ? null : failed(reason('cause.notEnrolled'));
+    } catch (error) {
+      return failed((error as Error).message);
+    }
+  };
+  return Promise.all(
+    plans.map(async (plan) => {
+      const keyRequests = (plan.asks?.makeKeys ?? []).flatMap(({ address, kinds }) =>
+        kinds.map((kind) => {
+          const key = `${kind} ${address}`;
+          const pending = generations.get(key) ?? generate(address, kind);
+          generations.set(key, pending);
+          return pending;
+        }),
+      );
+      const problems = (await Promise.all(keyRequests)).filter((problem) => problem !== null);
+      return problems.length === 0 ? plan : { ...plan, reasons: [...plan.reasons, ...problems] };
+    }),
+  );
+}

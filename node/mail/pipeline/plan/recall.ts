@@ -1,0 +1,152 @@
+/**
+ * Handles a sender's requests about an earlier webmail message: a reply to a notice or the prepared email in it
+ * (node/partners/webmail-accounts/recall-offer.ts), and Outlook's recall. Only mail from inside is accepted.
+ *
+ * Other internal mail to the gateway's own address is bounced with an explanation, so that nobody assumes it had an
+ * effect.
+ */
+
+import { firstValue } from '#domain/formats/mime/header.ts';
+import type { FailureName } from '#domain/kernel/outcome.ts';
+import { canAutoReply } from '#domain/mail/notices/notice.ts';
+import type { DecryptedMail } from '#domain/mail/stages.ts';
+import { readRequestText } from '#domain/mail/structure/request-text.ts';
+import { findRecalledTopic } from '#domain/partners/webmail/outlook-recall.ts';
+import { parseRequestedChange } from '#domain/partners/webmail/recall-request.ts';
+import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
+import type { FactsResponse } from '#node/mail/pipeline/contracts/requests.ts';
+import { hasReference, topicDigest, verifyReference } from '#node/partners/webmail-accounts/recall-offer.ts';
+
+type Ports = Pick<PipelinePorts, 'keys' | 'callMain' | 'settings'>;
+type Plans = readonly RecipientPlan[];
+
+const DELETED = { kind: 'deleted' } as const;
+const bounceDisposition = (failure: FailureName) => ({ kind: 'back-to-sender', failure, text: '' }) as const;
+
+const withDisposition = (plan: RecipientPlan, end: RecipientPlan['end'], reason: string): RecipientPlan => ({
+  ...plan,
+  copies: [],
+  end,
+  reasons: [...plan.reasons, reason],
+});
+
+/** Recipients that no request concerns keep their plans. */
+export async function handleRecall(
+  message: DecryptedMail,
+  plans: Plans,
+  { webmailReset }: Pick<FactsResponse, 'webmailReset'>,
+  ports: Ports,
+): Promise<Plans> {
+  if (message.facts.zone !== 'inside') return plans;
+  const handled = await handleMessageToGateway(message, plans, ports);
+  const hasWebmail = webmailReset !== undefined;
+  if (!hasWebmail) return handled;
+  return handleOutlookRecall(message, await withoutRecalled(message, handled, ports), ports);
+}
+
+async function handleMessageToGateway(message: DecryptedMail, plans: Plans, ports: Ports): Promise<Plans> {
+  const { author, subject } = message.facts;
+  const { header } = message.entity;
+  const reference = [firstValue(header, 'in-reply-to') ?? '', subject].find(hasReference);
+  const ownDomain = `@${ports.settings.hostname.toLowerCase()}`;
+  const isGateway = ({ recipient, copies }: RecipientPlan): boolean => {
+    const isDaemon = /^mailer-daemon@/i.test(recipient);
+    if (isDaemon && reference) return true;
+    if (!recipient.toLowerCase().endsWith(ownDomain) || message.recipientFacts.get(recipient)?.isOurs)
+      return false;
+    // Other addresses at this host may be routed somewhere, but they never get an account or a password.
+    return (
+      isDaemon ||
+      copies.some(
+        ({ protection: { encrypt }, linksFiles }) => linksFiles || encrypt === 'webmail' || encrypt === 'pdf',
+      )
+    );
+  };
+  const gatewayPlans = new Set(plans.filter(isGateway));
+  if (gatewayPlans.size === 0) return plans;
+  const withOutcome = (end: RecipientPlan['end'], reason: string): Plans =>
+    plans.map((plan) => (gatewayPlans.has(plan) ? withDisposition(plan, end, reason) : plan));
+  if (author === null || !canAutoReply(message.header.envelope.sender, header))
+    return withOutcome(DELETED, 'an automatic message to the address of the gateway');
+  if (reference && (await isRequestAccepted(message, author, reference, ports)))
+    return withOutcome(DELETED, 'a request to recall a webmail message');
+  const end = bounceDisposition(reference ? 'not-recalled' : 'gateway-address');
+  return withOutcome(end, 'addressed to the gateway, but not a valid recall request');
+}
+
+async function isRequestAccepted(
+  message: DecryptedMail,
+  author: string,
+  reference: string,
+  { keys, callMain }: Ports,
+): Promise<boolean> {
+  // A reply's subject repeats the notice's, which can begin with any word.
+  const change = parseRequestedChange(
+    reference === message.facts.subject ? reference : readRequestText(message.octets, message.entity),
+  );
+  if (change === null) return false;
+  // An assistant may reply to their own notice on the author's behalf.
+  for (const sender of new Set([author, message.header.envelope.sender ?? author])) {
+    const recallTarget = await verifyReference(keys, reference, sender);
+    if (recallTarget)
+      return (
+        (await callMain('recall', {
+          spoolId: message.header.spoolId,
+          sender,
+          change,
+          message: recallTarget,
+        })) !== 'none'
+      );
+  }
+  return false;
+}
+
+/** The recall itself is delivered only to recipients who got the original by email. */
+async function handleOutlookRecall(
+  message: DecryptedMail,
+  plans: Plans,
+  { keys, callMain }: Ports,
+): Promise<Plans> {
+  const { author, subject, receivedAtMs } = message.facts;
+  const recalled =
+    author === null
+      ? null
+      : findRecalledTopic(message.entity.header, subject, () =>
+          readRequestText(message.octets, message.entity),
+        );
+  if (author === null || recalled === null) return plans;
+  const topic = await topicDigest(keys, author, recalled);
+  const request = { spoolId: message.header.spoolId, sender: author, change: { action: 'recall' } } as const;
+  const handle = async (plan: RecipientPlan): Promise<RecipientPlan> => {
+    const { recipient, copies } = plan;
+    if (message.recipientFacts.get(recipient)?.isOurs) return plan;
+    const result = await callMain('recall', {
+      ...request,
+      message: { topic, recipient, atMs: receivedAtMs },
+    });
+    if (result === 'message') return withDisposition(plan, DELETED, 'a request to recall a webmail message');
+    return result === 'none' && copies.some(({ protection }) => protection.encrypt === 'webmail')
+      ? withDisposition(
+          plan,
+          bounceDisposition('not-recalled'),
+          'a request to recall a message that is not in webmail',
+        )
+      : plan;
+  };
+  const handled: RecipientPlan[] = [];
+  for (const plan of plans) handled.push(await handle(plan));
+  return handled;
+}
+
+/** Drops the recipients for whom the sender recalled the message while it waited in the quarantine. */
+async function withoutRecalled({ header }: DecryptedMail, plans: Plans, { callMain }: Ports): Promise<Plans> {
+  if (header.releasedAtMs === undefined && !header.pdfWaited) return plans;
+  const recipients = plans.map(({ recipient }) => recipient);
+  const recalled = await callMain('findRecalledRecipients', { spoolId: header.spoolId, recipients });
+  return plans.map((plan) =>
+    recalled.includes(plan.recipient)
+      ? withDisposition(plan, DELETED, 'recalled by the sender before delivery')
+      : plan,
+  );
+}

@@ -1,0 +1,164 @@
+/**
+ * Runs the searches of a message's content that rules depend on, once per version, and adds the counts to the recipients'
+ * facts. Without such rules it does nothing, and loads no reader.
+ */
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import type { ContentSearch } from '#domain/policy/conditions/content-condition.ts';
+import type { Inspection } from '#domain/policy/content/inspection.ts';
+import { type ContentFacts, type ContentFinding, toContentFinding } from '#domain/policy/content-facts.ts';
+import type { RuleSetLookup } from '#domain/policy/planning/decide.ts';
+import { monitorSearches, requiredSearches } from '#domain/policy/planning/required-content.ts';
+import { effectiveFacts } from '#domain/policy/planning/variants.ts';
+import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
+import { needsDecryptedTypes } from '#domain/policy/rules/detected-types.ts';
+import type { DocumentPort } from '#node/formats/inspection/port.ts';
+import { type MailContent, repairMime } from '#node/mail/pipeline/content/content.ts';
+import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
+import { buildDecisionView, type MaybeDecrypted, planMessage } from './decide.ts';
+import { trySearch } from './try-search.ts';
+
+/** What remains of `protect.mailTimeoutMs` after the searches that decide must cover this and the later stages. */
+const MONITOR_TIMEOUT_MS = 20_000;
+
+/** By recipient. */
+type Searches = ReadonlyMap<string, readonly ContentSearch[]>;
+
+/** By version and key, because a message may be searched both before and after the decrypt stage. */
+const findingsCache = new WeakMap<MimeEntity, Map<string, ContentFinding>>();
+
+/** Rejects if a document that a decision depends on cannot be read right now. The message then waits. */
+export async function withRequiredContent<Mail extends MaybeDecrypted>(
+  input: Mail,
+  getRuleSet: RuleSetLookup,
+  callMain: CallMain,
+): Promise<Mail> {
+  const message = input.facts.isEncrypted
+    ? await withDecryptedFiles(input, getRuleSet, createDocumentPort(callMain))
+    : input;
+  if (!anyRuleSet(message, getRuleSet, ({ testsContent }) => testsContent)) return message;
+  const { mail: facts, recipients, past } = buildDecisionView(message);
+  const searches = recipients.map(
+    (recipient) =>
+      [recipient.address, requiredSearches(getRuleSet(recipient.address), facts, recipient, past)] as const,
+  );
+  return withFindings(
+    message,
+    await searchVersions(message, new Map(searches), createDocumentPort(callMain)),
+  );
+}
+
+/** The stage `classify` has seen only the ciphertext. */
+async function withDecryptedFiles<Mail extends MaybeDecrypted>(
+  message: Mail,
+  getRuleSet: RuleSetLookup,
+  documents: DocumentPort,
+): Promise<Mail> {
+  const recipients = (message.header.portalCopy ? [] : message.header.envelope.recipients)
+    .map(({ address }) => message.recipientFacts.get(address)!)
+    .filter((recipient) =>
+      needsDecryptedTypes(getRuleSet(recipient.address).source, message.facts, recipient),
+    );
+  if (recipients.length === 0) return message;
+  const { detectFiles } = await import('#node/formats/inspection/detect-files.ts');
+  const recipientFacts = new Map(message.recipientFacts);
+  for (const [version, group] of Map.groupBy(recipients, ({ address }) => message.versions?.get(address))) {
+    const detectedFiles = version?.isUnwrapped
+      ? await detectFiles(version.octets, version.entity, documents)
+      : [];
+    for (const recipient of group) recipientFacts.set(recipient.address, { ...recipient, detectedFiles });
+  }
+  return { ...message, recipientFacts };
+}
+
+/** Also runs the searches of monitor rules. They are separate, so that neither their failure nor their cost can change a decision. */
+export async function withContentFindings<Mail extends MaybeDecrypted>(
+  input: Mail,
+  getRuleSet: RuleSetLookup,
+  callMain: CallMain,
+): Promise<Mail> {
+  const message = await withRequiredContent(input, getRuleSet, callMain);
+  if (
+    !anyRuleSet(message, getRuleSet, ({ monitors }) => monitors.some(({ searches }) => searches.length > 0))
+  )
+    return message;
+  const { recipients } = buildDecisionView(message);
+  const searches = planMessage(message, getRuleSet).map((plan, i) => {
+    const ruleSet = getRuleSet(plan.recipient);
+    const facts = effectiveFacts(message.facts, plan);
+    return [plan.recipient, monitorSearches(ruleSet, facts, recipients[i]!, plan.rule)] as const;
+  });
+  const results = await trySearch(MONITOR_TIMEOUT_MS, createDocumentPort(callMain), (documents) =>
+    searchVersions(message, new Map(searches), documents),
+  );
+  return results ? withFindings(message, results) : message; // The trace says that the rule could not be evaluated.
+}
+
+const createDocumentPort =
+  (callMain: CallMain): DocumentPort =>
+  (request) =>
+    callMain('readDocuments', request);
+
+const anyRuleSet = (
+  { header }: MaybeDecrypted,
+  getRuleSet: RuleSetLookup,
+  test: (ruleSet: CompiledRuleSet) => boolean,
+): boolean =>
+  !header.portalCopy && header.envelope.recipients.some(({ address }) => test(getRuleSet(address)));
+
+/** A recipient gets only the findings that were requested for it, and none if there are no such searches. */
+export async function searchVersions(
+  message: MaybeDecrypted,
+  searches: Searches,
+  documents: DocumentPort,
+): Promise<Map<string, ContentFacts>> {
+  const getVersion = (address: string): MailContent => message.versions?.get(address) ?? message;
+  const requested = [...searches].filter(([, recipientSearches]) => recipientSearches.length > 0);
+  const result = new Map<string, ContentFacts>();
+  for (const [version, recipients] of Map.groupBy(requested, ([address]) => getVersion(address))) {
+    const allSearches = recipients.flatMap(([, recipientSearches]) => recipientSearches);
+    const results = await search(version, message.facts.zone === 'inside', allSearches, documents);
+    for (const [address, recipientSearches] of recipients)
+      result.set(address, Object.fromEntries(recipientSearches.map(({ key }) => [key, results.get(key)!])));
+  }
+  return result;
+}
+
+async function search(
+  version: MailContent,
+  isFromInside: boolean,
+  searches: readonly ContentSearch[],
+  documents: DocumentPort,
+): Promise<ReadonlyMap<string, ContentFinding>> {
+  const cached = findingsCache.get(version.entity) ?? new Map<string, ContentFinding>();
+  findingsCache.set(version.entity, cached);
+  const missing = [
+    ...new Map(searches.map((contentSearch) => [contentSearch.key, contentSearch])).values(),
+  ].filter(({ key }) => !cached.has(key));
+  if (missing.length === 0) return cached;
+  const { inspectMessage } = await import('#node/formats/inspection/inspect-message.ts');
+  // A malformed message leaves either as it is or repaired, and each form may show what the other hides.
+  const versions = new Set([version, repairMime(version, isFromInside)]);
+  // The rule sets of two organisations, or a draft, may know different pictures.
+  for (const group of Map.groupBy(missing, ({ knownPictures = [] }) => knownPictures.join()).values()) {
+    const knownPictures = new Set(group[0]!.knownPictures);
+    const forms: Inspection[][] = [];
+    for (const { octets, entity } of versions)
+      forms.push(await inspectMessage(octets, entity, group, { documents, knownPictures }));
+    for (const [i, { key }] of group.entries())
+      cached.set(key, toContentFinding(forms.map((form) => form[i]!)));
+  }
+  return cached;
+}
+
+function withFindings<Mail extends MaybeDecrypted>(
+  message: Mail,
+  results: ReadonlyMap<string, ContentFacts>,
+): Mail {
+  if (results.size === 0) return message;
+  const recipientFacts = new Map(message.recipientFacts);
+  for (const [address, content] of results) {
+    const facts = recipientFacts.get(address)!;
+    recipientFacts.set(address, { ...facts, content: { ...facts.content, ...content } });
+  }
+  return { ...message, recipientFacts };
+}

@@ -1,0 +1,232 @@
+/** Protects messages with S/MIME as a stream: signed (clear or opaque), then encrypted. Each message is signed only once. */
+
+import { base64Size } from '#domain/formats/mime/base64.ts';
+import { multipartSigned, pkcs7Mime, pkcs7SignaturePart } from '#domain/formats/mime/compose.ts';
+import { totalByteLength } from '#domain/formats/mime/text.ts';
+import type { MessageVersion, PlannedMail } from '#domain/mail/stages.ts';
+import type { Protection, TimeStampRequirement } from '#domain/policy/planning/plan.ts';
+import { joinReasons, type Reason, reason } from '#domain/policy/reasons.ts';
+import { newBoundary } from '#node/formats/crypto/boundary.ts';
+import {
+  allSupportPostQuantum,
+  chooseEncryptionAlgorithms,
+  chooseScheme,
+} from '#node/formats/crypto/cms/choose-algorithms.ts';
+import { type Content, createSizedContent } from '#node/formats/crypto/cms/content.ts';
+import { isAuthenticated } from '#node/formats/crypto/cms/content-cipher.ts';
+import { createEnvelope } from '#node/formats/crypto/cms/envelope.ts';
+import { RecipientKeyError } from '#node/formats/crypto/cms/recipient-info.ts';
+import {
+  micalgParameter,
+  type SignRequest,
+  signDetached,
+  signOpaque,
+} from '#node/formats/crypto/cms/sign.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { type DatedVersion, dateForSigning } from '#node/mail/pipeline/content/date-for-signing.ts';
+import { buildInnerEntity, type InnerEntity } from '#node/mail/pipeline/content/inner-entity.ts';
+import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
+import type { RecipientKeys } from '#node/mail/pipeline/contracts/requests.ts';
+import type { ProtectionResult, Protector } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
+import type { SigningKeys } from '#node/pki/keyring/signing-keys.ts';
+
+/** Defers the message (node/mail/workers/fault.ts). */
+class TimeStampPendingError extends Error {
+  readonly code = 'no-time-stamp-yet';
+}
+
+/** A required time stamp was not obtained within the waiting period, so the message bounces. */
+class NoTimeStampError extends Error {}
+
+const NO_FIELDS = new Uint8Array(0);
+/** Stands for the signed content, so that everything around it is built and measured once. */
+const CONTENT_PLACEHOLDER = new Uint8Array(0);
+
+/** Omits what depends on the recipients and their version of the message. */
+type Signer = Omit<SignRequest, 'scheme' | 'signingTimeMs'>;
+
+export function createSmimeProtector(message: PlannedMail, ports: PipelinePorts): Protector {
+  const signingKeys = new Map<string, Promise<SigningKeys>>();
+  const signed = new Map<string, Promise<Content>>();
+  const versions: MessageVersion[] = [];
+  const datedVersions = new WeakMap<MessageVersion, DatedVersion>();
+  const stampers = new Map<TimeStampRequirement | undefined, SignatureStamper | null>();
+
+  async function findSigner(
+    { signer, signAs }: Protection,
+    recipients: readonly RecipientKeys[],
+  ): Promise<Signer | null> {
+    const address = signer ?? message.facts.author;
+    if (address === null) return null;
+    const { receivedAtMs } = message.header.session;
+    const identity = `${signAs}|${address}`;
+    const requested =
+      signingKeys.get(identity) ??
+      ports.callMain('signingKeys', { address, method: 'smime', signAs, receivedAtMs });
+    signingKeys.set(identity, requested);
+    const keys = await requested;
+    const smime = (allSupportPostQuantum(listCapabilities(recipients)) && keys.postQuantum) || keys.smime;
+    if (!smime) return null;
+    const { keyId, certificate, chain, encryptionCertificate } = smime;
+    return {
+      certificate: readCertificateCached(certificate),
+      sign: (scheme, tbs) => ports.keys.sign({ keyId, scheme, tbs }),
+      otherCertificates: [...chain, ...(encryptionCertificate ? [encryptionCertificate] : [])],
+      encryptionCertificate: encryptionCertificate ? readCertificateCached(encryptionCertificate) : null,
+    };
+  }
+
+  /** Groups that share a signature must share its time and Date too. */
+  function dateOnce(version: MessageVersion): DatedVersion {
+    const dated = datedVersions.get(version) ?? dateForSigning(version);
+    datedVersions.set(version, dated);
+    return dated;
+  }
+
+  /** The signed entity without outer fields, shared by all groups that sign the same bytes. */
+  function signOnce(
+    version: MessageVersion,
+    inner: InnerEntity,
+    opaque: boolean,
+    request: SignRequest,
+    variant: string,
+  ): Promise<Content> {
+    if (!versions.includes(version)) versions.push(version);
+    const signerId = `${request.certificate.sha256}|${request.encryptionCertificate?.sha256}|${request.scheme.scheme}`;
+    const key = `${versions.indexOf(version)}|${opaque}|${signerId}|${variant}`;
+    const result =
+      signed.get(key) ?? (opaque ? buildOpaqueSigned(inner, request) : buildClearSigned(inner, request));
+    signed.set(key, result);
+    return result;
+  }
+
+  /** One per requirement is enough: a message has few signatures, and they would fail for the same reason. */
+  function getStamper(requirement: TimeStampRequirement | undefined): SignatureStamper | null {
+    const stamper =
+      stampers.get(requirement) ?? (requirement ? createSignatureStamper(message, requirement, ports) : null);
+    stampers.set(requirement, stamper);
+    return stamper;
+  }
+
+  return async (original, group, recipients): Promise<ProtectionResult> => {
+    const { protection } = group.copy;
+    const stamper = protection.sign ? getStamper(protection.timeStamp) : null;
+    const signer = protection.sign ? await findSigner(protection, recipients) : null;
+    const dated = signer && dateOnce(original);
+    const version = dated?.version ?? original;
+    const inner = buildInnerEntity(version, 'smime', protection.encrypt !== null, protection.headers);
+    let content: Content | null = null;
+    if (protection.sign) {
+      const scheme = signer && chooseScheme(signer.certificate, listCapabilities(recipients));
+      if (!scheme || !dated)
+        return { failure: 'sender-key-missing', detail: 'the sender has no certificate' };
+      const strictProfile = recipients.find((recipient) => recipient.exactProfile)?.exactProfile;
+      if (strictProfile && scheme.scheme !== 'rsa-pss')
+        return {
+          failure: 'sender-key-missing',
+          detail: `the profile ${strictProfile} needs an RSA key of the sender`,
+        };
+      const request: SignRequest = {
+        ...signer,
+        scheme,
+        signingTimeMs: dated.signedAtMs,
+        requestTimeStamp: stamper?.stamp,
+      };
+      const variant = `${protection.encrypt !== null}|${protection.headers}|${protection.timeStamp}|${protection.signAs}`;
+      try {
+        content = await signOnce(version, inner, protection.signForm === 'opaque', request, variant);
+      } catch (error) {
+        if (!(error instanceof NoTimeStampError)) throw error;
+        return { failure: 'time-stamp-missing', detail: error.message };
+      }
+    }
+    const notes = [dated?.note, stamper?.note()].filter((item) => item != null);
+    const note = notes.length > 0 ? joinReasons(notes) : undefined;
+    if (!protection.encrypt) {
+      if (!content) throw new Error('neither signed nor encrypted');
+      const chunks = withOuterFields(inner.outerFields, content.chunks());
+      return { chunks, sevenBit: inner.sevenBit, note };
+    }
+    const recipientCapabilities = recipients.flatMap(({ certificate, capabilities }) =>
+      certificate ? [{ certificate: readCertificateCached(certificate), capabilities }] : [],
+    );
+    if (recipientCapabilities.length !== recipients.length) {
+      return { failure: 'recipient-key-missing', detail: 'a certificate was withdrawn during processing' };
+    }
+    try {
+      const algorithms = chooseEncryptionAlgorithms(recipientCapabilities);
+      const enveloped = createEnvelope(content ?? toContent(inner), algorithms);
+      const type = isAuthenticated(algorithms.algorithm) ? 'authEnveloped-data' : 'enveloped-data';
+      const chunks = pkcs7Mime(inner.outerFields, type, enveloped.chunks());
+      const encryptedTo = recipientCapabilities.map(({ certificate }) => `smime/${certificate.sha256}`);
+      return { chunks, sevenBit: true, encryptedTo, note };
+    } catch (error) {
+      if (!(error instanceof RecipientKeyError)) throw error;
+      return { failure: 'recipient-key-missing', detail: error.message };
+    }
+  };
+}
+
+const listCapabilities = (recipients: readonly RecipientKeys[]) =>
+  recipients.map((recipient) => recipient.capabilities);
+
+const toContent = (inner: InnerEntity): Content => createSizedContent(inner.chunks, inner.sizeBytes());
+
+async function buildClearSigned(inner: InnerEntity, request: SignRequest): Promise<Content> {
+  const content = toContent(inner);
+  const signature = await signDetached(content.chunks(), request);
+  const parameters = {
+    protocol: 'application/pkcs7-signature',
+    micalg: micalgParameter(request.scheme),
+    boundary: newBoundary(),
+  };
+  const frame = [
+    ...multipartSigned(NO_FIELDS, parameters, [CONTENT_PLACEHOLDER], pkcs7SignaturePart([signature])),
+  ];
+  function* chunks(): Generator<Uint8Array> {
+    for (const chunk of frame) yield* chunk === CONTENT_PLACEHOLDER ? content.chunks() : [chunk];
+  }
+  return createSizedContent(chunks, totalByteLength(frame) + content.sizeBytes);
+}
+
+async function buildOpaqueSigned(inner: InnerEntity, request: SignRequest): Promise<Content> {
+  const der = await signOpaque(toContent(inner), request);
+  const entity = (pieces: Iterable<Uint8Array>) => pkcs7Mime(NO_FIELDS, 'signed-data', pieces);
+  return createSizedContent(
+    () => entity(der.chunks()),
+    totalByteLength(entity([])) + base64Size(der.sizeBytes),
+  );
+}
+
+function* withOuterFields(fields: Uint8Array, entity: Iterable<Uint8Array>): Iterable<Uint8Array> {
+  yield fields;
+  yield* entity;
+}
+
+interface SignatureStamper {
+  readonly stamp: NonNullable<SignRequest['requestTimeStamp']>;
+  /** For the trace, after signing: why there is no time stamp. */
+  readonly note: () => Reason | null;
+}
+
+function createSignatureStamper(
+  message: PlannedMail,
+  requirement: TimeStampRequirement,
+  ports: Pick<PipelinePorts, 'callMain'>,
+): SignatureStamper {
+  let missingReason: string | null = null;
+  return {
+    async stamp(signature) {
+      const { receivedAtMs } = message.header.session;
+      const response = await ports.callMain('timeStamp', { signature, receivedAtMs });
+      if (response.token !== null) return response.token;
+      if (requirement === 'required') {
+        const detail = `no time stamp yet: ${response.reason}`;
+        throw response.isLate ? new NoTimeStampError(detail) : new TimeStampPendingError(detail);
+      }
+      missingReason = response.reason;
+      return null;
+    },
+    note: () => (missingReason === null ? null : reason('step.timestampMissing', { cause: missingReason })),
+  };
+}

@@ -1,0 +1,234 @@
+/**
+ * Provides the read models, certificate validation and directories as they were when a message was accepted. Usually
+ * nothing that matters has changed since, and the current models are used. Otherwise the log is replayed up to the first change.
+ */
+
+import type { StoredEvent } from '#consensus/event-log.ts';
+import { CLOCK_TOLERANCE_MS } from '#domain/cluster/clock-drift.ts';
+import type { LogHead } from '#domain/formats/smtp/envelope.ts';
+import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
+import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { UserDirectory } from '#node/mail/directory/user-directory.ts';
+import type { ValidateClient } from '#node/pki/revocation/client.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import type { CertificateValidator } from '#node/pki/validation/port.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
+import { replayInto } from '#node/storage/ledger/models-feed.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { openTextFile } from '#node/storage/ledger/text-file.ts';
+import { shortHash } from '#node/storage/spool/published-head.ts';
+import { ReadModels } from '#projections/read-models.ts';
+
+const PAGE_EVENTS = 200n;
+const REPLAYS_MAX = 2; // Each needs as much memory as the current models.
+const REPLAY_WAIT_MS = 10_000; // After that the message is deferred, and the replay continues.
+const CRL_AGE_MS_MAX = 10 * DAY_MS; // Another gateway may have used a CRL this old (S/MIME Baseline Requirements 4.9.7).
+
+/** Frequent events that cannot take protection away. Any other kind counts as a change. */
+const HARMLESS_PREFIXES = [
+  'Api',
+  'Backup',
+  'CertificateImported',
+  'CertificateIssued',
+  'Checkpoint',
+  'CrlIssued',
+  'Departure',
+  'Gateway',
+  'HeldMail',
+  'KeyGenerated',
+  'OneTimeCode',
+  'Operator',
+  'PartnerCapabilitiesLearnt',
+  'PartnerKeyImported',
+  'PdfLogin',
+  'PdfPassword',
+  'PdfReply',
+  'PersonEnrolled',
+  'PersonEquipped',
+  'ProcessRestarted',
+  'QueuedMail',
+  'RunLevelSet',
+  'TracesSearched',
+  'Upgrade',
+  'WebmailAccountOpened',
+  'WebmailPartner',
+  'WebmailPassword',
+  'WebmailSender',
+];
+
+export interface PastState {
+  readonly models: ReadModels;
+  readonly directory: UserDirectory;
+  readonly validator: CertificateValidator;
+}
+
+/**
+ * Null if it is unknown which changes preceded another gateway's message. Without `logHead`, their times decide. Rejects
+ * with `unavailable` while the log is being fetched or replayed.
+ */
+export type PastStateLoader = (
+  atMs: number,
+  isAdopted: boolean,
+  logHead?: LogHead,
+) => Promise<PastState | null>;
+
+type Change = Pick<StoredEvent, 'position' | 'atMs'>;
+
+/** `changes` includes all from `since` up to the position `head`. */
+interface Search {
+  readonly since: bigint | number;
+  readonly head: bigint;
+  readonly changes: readonly Change[];
+}
+
+interface Ports extends Pick<ProtectContext, 'models' | 'layout' | 'nowMs' | 'clock'> {
+  readonly ledger: Pick<LedgerPort, 'read' | 'head' | 'status'>;
+  readonly validate: Omit<ValidateClient, 'close'>;
+  readonly directory: UserDirectory;
+  readonly createDirectory: (models: ReadModels) => UserDirectory;
+}
+
+interface Replay {
+  readonly result: Promise<Omit<PastState, 'validator'>>;
+  wasUsed: boolean;
+}
+
+export function createPastStateLoader(ports: Ports): PastStateLoader {
+  const changesAfterPosition = createChangeFinder(ports.ledger, 'position');
+  const changesAfterTime = createChangeFinder(ports.ledger, 'atMs');
+  const replays = new Map<bigint, Replay>();
+
+  function startReplay(position: bigint): Replay {
+    if (replays.size >= REPLAYS_MAX) {
+      const usedReplay = [...replays].find(([, { wasUsed }]) => wasUsed);
+      if (!usedReplay) throw replayPendingError();
+      replays.delete(usedReplay[0]);
+    }
+    const texts = openTextFile(ports.layout.modelTexts, { isPersistent: false });
+    texts.createSuccessor(); // Closes the file once nothing refers to it.
+    const models = new ReadModels(texts);
+    const result = replayInto(ports.ledger, models, position).then(() => ({
+      models,
+      directory: ports.createDirectory(models),
+    }));
+    const evict = createEvictor(replays, position);
+    result.then(() => setTimeout(evict, MINUTE_MS).unref(), evict);
+    const replay = { result, wasUsed: false };
+    replays.set(position, replay);
+    return replay;
+  }
+
+  async function loadStateAt(position: bigint): Promise<Omit<PastState, 'validator'>> {
+    const replay = replays.get(position) ?? startReplay(position);
+    const state = await withTimeout(replay.result, REPLAY_WAIT_MS);
+    if (state === null) throw replayPendingError();
+    replay.wasUsed = true;
+    return state;
+  }
+
+  /** False if the accepting gateway had events that never got here, or that a recovery or restore has replaced. */
+  async function isInLog({ position, hash }: LogHead): Promise<boolean> {
+    const { localHead, writable } = await ports.ledger.status();
+    if (BigInt(position) > localHead) {
+      if (!writable) return false;
+      const quorumHead = await ports.ledger.head('quorum').catch(() => null);
+      if (quorumHead === null || BigInt(position) <= quorumHead.position) throw replayPendingError();
+      return false;
+    }
+    const [event] = await ports.ledger.read(BigInt(position), 1);
+    return event !== undefined && shortHash(event.hash) === hash;
+  }
+
+  async function changesByPosition(
+    position: bigint,
+    atMs: number,
+    isAdopted: boolean,
+  ): Promise<Change[] | null> {
+    const changes = await changesAfterPosition(position);
+    // A gateway whose log was lagging may have caught up, and used a state between the two.
+    const missed = changes.filter((change) => change.atMs <= atMs);
+    return isAdopted && missed.length > 0 && missed.length < changes.length ? null : changes;
+  }
+
+  async function changesByTime(atMs: number, isAdopted: boolean): Promise<Change[] | null> {
+    const driftMs = isAdopted ? (ports.clock?.slackMs(atMs) ?? 0) : 0;
+    const slackMs = driftMs > 0 ? driftMs + CLOCK_TOLERANCE_MS : 0; // The drift is only measured roughly.
+    const changes = await changesAfterTime(atMs - slackMs);
+    const latestMs = ports.nowMs() + CLOCK_TOLERANCE_MS;
+    const mayBeEarlier = (change: Change): boolean => change.atMs <= atMs + slackMs || change.atMs > latestMs;
+    return isAdopted && changes.some(mayBeEarlier) ? null : changes;
+  }
+
+  return async (atMs, isAdopted, logHead) => {
+    const position = logHead && (await isInLog(logHead)) ? BigInt(logHead.position) : null;
+    if (isAdopted && logHead && position === null) return null;
+    const changes = await (position === null
+      ? changesByTime(atMs, isAdopted)
+      : changesByPosition(position, atMs, isAdopted));
+    if (changes === null) return null;
+    const [firstChange] = changes;
+    const lastUnchangedPosition = firstChange ? firstChange.position - 1n : (position ?? 0n);
+    const needsReplay = firstChange !== undefined || ports.models.position < lastUnchangedPosition;
+    const { models, directory } = needsReplay ? await loadStateAt(lastUnchangedPosition) : ports;
+    const validate = withoutRevocationsSince(ports.validate, isAdopted ? atMs - CRL_AGE_MS_MAX : atMs);
+    return { models, directory, validator: createCertificateValidator(models, validate, () => atMs) };
+  };
+}
+
+/** Defined outside `startReplay`, so that a pending timer does not keep evicted models in memory. */
+const createEvictor = (replays: Map<bigint, Replay>, position: bigint) => (): boolean =>
+  replays.delete(position);
+
+const replayPendingError = (): Error =>
+  Object.assign(new Error('the rules and keys at the time of acceptance are being loaded'), {
+    code: 'unavailable',
+  });
+
+function withoutRevocationsSince(validate: Ports['validate'], sinceMs: number): Ports['validate'] {
+  return {
+    ...validate,
+    getPathStatuses: async (query) =>
+      (await validate.getPathStatuses(query)).map((status) =>
+        status.kind === 'revoked' && status.atMs > sinceMs ? { kind: 'good', untilMs: 0 } : status,
+      ),
+  };
+}
+
+/**
+ * Returns a function that finds the first change after a position or time, and all that follow it in the log. Times are only
+ * roughly in order, so it reads backwards until a whole page is older. Messages that wait together share one search.
+ */
+function createChangeFinder(
+  ledger: Ports['ledger'],
+  field: keyof Change,
+): (since: bigint | number) => Promise<Change[]> {
+  let lastSearch: Search = { since: Number.POSITIVE_INFINITY, head: 0n, changes: [] };
+  return async (since) => {
+    const { position: head } = await ledger.head();
+    const base =
+      lastSearch.since <= since && lastSearch.head <= head ? lastSearch : { since, head: 0n, changes: [] };
+    const found: Change[] = [];
+    let end = head;
+    while (end > base.head) {
+      const start = end - PAGE_EVENTS > base.head ? end - PAGE_EVENTS : base.head;
+      const events: StoredEvent[] = [];
+      while (events.length < end - start) {
+        const from = start + 1n + BigInt(events.length);
+        const page = await ledger.read(from, Number(end - from) + 1);
+        if (page.length === 0) throw replayPendingError();
+        events.push(...page);
+      }
+      const changes = events.filter(
+        ({ kind }) => !HARMLESS_PREFIXES.some((prefix) => kind.startsWith(prefix)),
+      );
+      found.unshift(...changes.map((event) => ({ position: event.position, atMs: event.atMs })));
+      end = start;
+      if (events.every((event) => event[field] <= since)) break;
+    }
+    const isContinued = end === base.head;
+    const changes = isContinued ? [...base.changes, ...found] : found;
+    lastSearch = { since: isContinued ? base.since : since, head, changes };
+    const firstIndex = changes.findIndex((change) => change[field] > since);
+    return firstIndex === -1 ? [] : changes.slice(firstIndex);
+  };
+}

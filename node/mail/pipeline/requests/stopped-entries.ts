@@ -1,0 +1,77 @@
+/**
+ * Finds the queue entries of an adopted message that an operator may have stopped with a command whose record does not name them:
+ * one for a whole domain, for very many recipients, or for a partly delivered entry, whose remainder gets another id here. The
+ * previous gateway may have failed before it reported the effect. This cannot be settled at adoption, because only `protect` can
+ * read the recipients of a copy.
+ *
+ * A deletion or a bounce counts as a hold, since the record does not prove that it reached the entry.
+ */
+import { decodeEvent } from '#domain/kernel/decider.ts';
+import {
+  HOLD_KINDS,
+  type MessageAction,
+  mayOmitRecipients,
+  messageActionsDecider,
+  messageStream,
+  REMOVAL_KINDS,
+} from '#domain/mail/message-actions.ts';
+import { loadDomainActions } from '#node/cluster/shadow/holder/domain-actions.ts';
+import { isSamePart } from '#node/cluster/shadow/holder/recorded-holds.ts';
+import { isMessagePart } from '#node/cluster/shadow/owner/operator-actions.ts';
+import type { MainPort } from '#node/mail/pipeline/contracts/requests.ts';
+import type { Request } from '#node/platform/ipc/port.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
+
+type RecordedAction = MessageAction & { readonly position: bigint };
+
+const isRelease = ({ type }: MessageAction): boolean =>
+  type === 'QueuedMailRetried' || type === 'HeldMailReleased';
+
+/** Returns their queue ids. */
+export async function findStoppedEntries(
+  ledger: Pick<LedgerPort, 'readStream'>,
+  { spoolId, entries }: Request<MainPort['findStoppedEntries']>,
+): Promise<string[]> {
+  const events = await ledger.readStream(messageStream(spoolId));
+  const actions = events
+    .filter(({ kind }) => HOLD_KINDS.includes(kind) || REMOVAL_KINDS.includes(kind))
+    .map(
+      (event): RecordedAction => ({
+        ...decodeEvent<MessageAction>(messageActionsDecider, event),
+        position: event.position,
+      }),
+    );
+  const releases = actions.filter(isRelease);
+  const incomplete = actions.filter(
+    (action) =>
+      mayOmitRecipients(action) &&
+      !releases.some((release) => release.position > action.position && isSamePart(spoolId, release, action)),
+  );
+  const unattributed = actions.filter((action) => !isMessagePart(spoolId, action));
+  const stoppedIds: string[] = [];
+  for (const { queueId, kind, recipients, createdAtMs } of entries) {
+    const acceptedAtMs = parseSpoolIdTime(spoolId) || createdAtMs; // The id of a notification has no time.
+    const domainActions = await loadDomainActions(ledger, recipients);
+    const entry = { part: queueId, recipients };
+    const candidates = [
+      ...domainActions.filter(({ at }) => acceptedAtMs <= at),
+      ...(kind === 'mail' ? incomplete : []),
+      ...(isMessagePart(spoolId, entry)
+        ? unattributed.filter((action) => isSamePart(spoolId, action, entry))
+        : []),
+    ];
+    const released = releases.findLast((release) => isSamePart(spoolId, release, entry));
+    const resumed = domainActions.findLast(({ act }) => act === 'resume');
+    const isStopped = candidates.some((action) => {
+      if (released && released.position > action.position) return false;
+      // Resuming a domain does not bring back what was removed.
+      const isResumed = resumed !== undefined && resumed.position > action.position;
+      if (action.type === 'DomainQueueActed')
+        return action.act === 'stop' ? !isResumed : action.act === 'remove' || action.act === 'giveBack';
+      return action.type === 'QueuedMailStopped' ? !isResumed : REMOVAL_KINDS.includes(action.type);
+    });
+    if (isStopped) stoppedIds.push(queueId);
+  }
+  return stoppedIds;
+}

@@ -1,0 +1,171 @@
+/**
+ * Keeps signers' certificates from untrusted CAs inactive, and imports each as soon as it chains to a trusted CA.
+ *
+ * Activation contacts no CA. Revocation is checked for each message, as for any other certificate.
+ */
+
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
+import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { SignerAnnouncement } from '#node/mail/pipeline/contracts/discovered-keys.ts';
+import {
+  type InactiveCertificate,
+  InactiveCertificates,
+  isObsolete,
+} from '#node/pki/validation/inactive-certificates.ts';
+import type { CertificateValidator } from '#node/pki/validation/port.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
+import { CopiedCertificates } from './copied-certificates.ts';
+import { type CapabilityLearner, toStoredCapabilities } from './learn-capabilities.ts';
+import { importReason } from './pending-keys.ts';
+import { type ImportPathPorts, importPath } from './store-certificate.ts';
+
+const POLL_MS = 1000;
+const CHECKS_PER_TICK = 20; // Each verifies a few signatures on the main thread.
+
+interface ActivationPorts extends ImportPathPorts, Pick<ProtectContext, 'log'> {
+  readonly layout: Pick<ProtectContext['layout'], 'inactiveCertificates' | 'historyCopies'>;
+  readonly validator: Pick<CertificateValidator, 'revision' | 'findKnownPath'>;
+  readonly learnCapabilities: CapabilityLearner;
+}
+
+export interface CertificateActivation {
+  /** `chain` starts with the certificate to encrypt to. */
+  keepInactive(announcement: SignerAnnouncement, chain: readonly X509Certificate[]): void;
+  /** Activates these recipients' certificates now, so that a message does not overtake the job. */
+  activateFor(addresses: readonly string[]): Promise<void>;
+  readonly job: Job;
+  stop(): void;
+}
+
+export function createCertificateActivation(ports: ActivationPorts): CertificateActivation {
+  const { models, validator, nowMs, log } = ports;
+  const inactive = new InactiveCertificates(ports.layout);
+  const copied = new CopiedCertificates(ports.layout);
+  /** The last check of each entry, and the state of the CAs that it was made for. */
+  const checks = new WeakMap<InactiveCertificate, { revision: string; done: Promise<void> }>();
+  let savedAtMs = 0;
+
+  const isUnusable = (entry: InactiveCertificate): boolean => isObsolete(entry, models.erasures, nowMs());
+
+  /** The sender has since moved to another certificate, so this one would only cause a conflict. */
+  const isSuperseded = ({ address, sha256, lastAtMs }: InactiveCertificate): boolean =>
+    models.certificates
+      .listByAddress(address)
+      .some(
+        ({ facts, status, trust, trustSince }) =>
+          facts.sha256 !== sha256 &&
+          status === 'known' &&
+          trust !== 'distrusted' &&
+          trustSince > lastAtMs &&
+          facts.usages.includes('encrypt') &&
+          facts.notAfter > nowMs(),
+      );
+
+  async function activate(entry: InactiveCertificate): Promise<void> {
+    const { address, announced } = entry;
+    const issuers = entry.issuers.map(fromBase64Url);
+    const path = validator.findKnownPath(fromBase64Url(entry.certificate), issuers, 'encrypt');
+    if (path === null) return;
+    if (isUnusable(entry) || isSuperseded(entry)) return inactive.remove(entry);
+    if (!(await importPath(ports, path, `${entry.reason}; its CA is now trusted`)))
+      throw Object.assign(new Error('the event log is not writable'), { code: 'unavailable' });
+    const [signer] =
+      (announced && validator.findKnownPath(fromBase64Url(announced.signer), issuers, 'sign')) ?? [];
+    if (announced && signer) {
+      const { capabilities, signedAtMs } = announced;
+      await ports.learnCapabilities({ address, capabilities, certificate: signer.sha256, signedAtMs });
+    }
+    inactive.remove(entry);
+    log.info({ address }, 'activated the certificate of an external user');
+  }
+
+  const isChecked = (entry: InactiveCertificate, revision: string): boolean =>
+    checks.get(entry)?.revision === revision;
+
+  function check(entry: InactiveCertificate): Promise<void> {
+    const { revision } = validator;
+    if (!isChecked(entry, revision)) {
+      const done = activate(entry).catch((error: Error) => {
+        checks.delete(entry);
+        throw error;
+      });
+      checks.set(entry, { revision, done });
+    }
+    return checks.get(entry)!.done;
+  }
+
+  async function run(signal: AbortSignal): Promise<void> {
+    const entries = inactive.all();
+    for (const entry of entries.filter(isUnusable)) inactive.remove(entry);
+    // Wait one millisecond per entry between writes: five seconds when the file is full.
+    if (Math.abs(nowMs() - savedAtMs) >= entries.length) {
+      savedAtMs = nowMs();
+      save();
+    }
+    const { revision } = validator;
+    copied.refresh();
+    const unchecked = [...entries, ...copied.all()].filter((entry) => !isChecked(entry, revision));
+    for (const [index, entry] of unchecked.entries()) {
+      if (signal.aborted) return;
+      if (index % CHECKS_PER_TICK === 0) await nextTurn();
+      await check(entry);
+    }
+  }
+
+  function save(): void {
+    try {
+      inactive.save();
+    } catch (error) {
+      log.warn({ error: (error as Error).message }, 'cannot save the inactive certificates');
+    }
+  }
+
+  return {
+    keepInactive(announcement, chain) {
+      const entry = toInactiveCertificate(announcement, chain, nowMs());
+      if (entry && !inactive.add(entry))
+        log.warn({ address: entry.address }, 'no room for a certificate from an untrusted CA');
+    },
+    async activateFor(addresses) {
+      for (const name of addresses.flatMap((address) => models.keyAssignments.listAddressVariants(address)))
+        for (const entry of [...inactive.findByAddress(name), ...copied.findByAddress(name)])
+          await check(entry);
+    },
+    job: { name: 'activate certificates', intervalMs: POLL_MS, run },
+    stop: save,
+  };
+}
+
+/** Returns null for a self-signed certificate, which has no CA to wait for. */
+function toInactiveCertificate(
+  { address, capabilities, untrustedSigner, signedAtMs, messageRef }: SignerAnnouncement,
+  [leaf, ...issuers]: readonly X509Certificate[],
+  nowMs: number,
+): InactiveCertificate | null {
+  if (!leaf || !untrustedSigner || (leaf.isSelfIssued && issuers.length === 0)) return null;
+  const signer = readCertificateCached(untrustedSigner);
+  // Anyone can sign with a forged certificate and name the real one for replies.
+  const isSameIssuer =
+    signer.sha256 === leaf.sha256 || (issuers[0] !== undefined && signer.isSignedBy(issuers[0]));
+  return {
+    address,
+    sha256: leaf.sha256,
+    certificate: toBase64Url(leaf.der),
+    issuers: issuers.map(({ der }) => toBase64Url(der)),
+    notBeforeMs: leaf.notBeforeMs,
+    notAfterMs: leaf.notAfterMs,
+    announced:
+      capabilities && isSameIssuer
+        ? {
+            signer: toBase64Url(signer.der),
+            signedAtMs: Math.min(signedAtMs ?? nowMs, nowMs),
+            capabilities: toStoredCapabilities(capabilities),
+          }
+        : null,
+    reason: importReason(messageRef, 'with the signed message'),
+    lastAtMs: nowMs,
+  };
+}

@@ -1,0 +1,221 @@
+/**
+ * Decides whether a key is an external user's first, and pins it to that address for encryption. The key itself stays untrusted,
+ * so its signatures are never valid.
+ *
+ * Nothing is buffered: without a majority the gateway cannot know that the key is the first, and the next message offers it again.
+ */
+
+import { randomUUID } from 'node:crypto';
+import { addressKey, getDomain } from '#domain/formats/address/address.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { certificateDecider, isNewCertificate } from '#domain/pki/certificates/certificate.ts';
+import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
+import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
+import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { catchUp, nodeMeta, type ProtectContext } from '#node/mail/context/context.ts';
+import type { FirstUseOffer } from '#node/mail/pipeline/contracts/discovered-keys.ts';
+import { type Fact, recordFact } from '#node/mail/protect/outbox/outbox.ts';
+import { findDiscoveredDomain } from '#node/pki/keyring/discovered-keys.ts';
+import {
+  type EncryptionValidator,
+  findEncryptionCertificate,
+  findEncryptionOpenPgpKey,
+} from '#node/pki/keyring/encryption-keys.ts';
+import { execute, isUnavailable, metaForStep } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { KnownCertificate } from '#projections/certificates.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { importReason } from './pending-keys.ts';
+import { buildImportCommand } from './store-certificate.ts';
+
+/** Anyone with a domain can create addresses and keys, so each gateway limits what it records in a day. */
+export const PER_DOMAIN_MAX = 200;
+const PER_DAY_MAX = 2_000;
+const AWAITING_REVIEW_MAX = 3; // Certificates of one address that await review.
+
+interface FirstUsePorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
+  readonly validator: EncryptionValidator;
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
+}
+
+/** Whether the setting covers this address, and nothing has been decided about the key. */
+export function isEligibleForFirstUse(models: ReadModels, address: string, id: string): boolean {
+  if (!models.keyAssignments.trustsFirstUse(getDomain(address)) || models.users.findDomain(address) !== null)
+    return false;
+  const fingerprint = id.slice(id.indexOf('/') + 1);
+  const certificate = models.certificates.get(fingerprint);
+  const key = models.partnerKeys.get(fingerprint);
+  if (!certificate && !key) return true;
+  const isUndecided = key
+    ? key.status === 'untrusted'
+    : certificate?.trust === 'by-path' && certificate.status === 'known';
+  return isUndecided && models.partners.pinnedKey(address) !== id;
+}
+
+/** The caller must have verified the message's signature by this key, and its DKIM signature. */
+export function createFirstUseHandler(
+  ports: FirstUsePorts,
+): (offer: FirstUseOffer) => Promise<FirstUseOutcome> {
+  const takeQuota = createDailyQuota(ports.nowMs);
+  return (offer) =>
+    decide(ports, offer, () => takeQuota(offer.signingDomain)).catch((error: Error) => {
+      if (!isUnavailable(error)) throw error;
+      return 'log-unavailable';
+    });
+}
+
+async function decide(
+  ports: FirstUsePorts,
+  offer: FirstUseOffer,
+  takeQuota: () => boolean,
+): Promise<FirstUseOutcome> {
+  const { models, ledger, nowMs } = ports;
+  const { address, key, signingDomain } = offer;
+  const id = `${key.technology}/${key.fingerprint}`;
+  const reason = `${importReason(offer.messageRef, 'with the signed message')}, DKIM signature of ${signingDomain}`;
+  const meta = nodeMeta(ports.node, randomUUID(), reason, nowMs());
+  const pinned = models.partners.pinnedKey(address);
+  const candidate = toCandidate(models, offer, meta.atMs);
+  if (typeof candidate === 'string') return candidate;
+  const obstacle =
+    pinned === id || candidate.isRenewalOf(pinned)
+      ? null
+      : await findRejectionReason(ports, offer, candidate);
+  const record = async (fact: ImportFact | null): Promise<void> => {
+    if (fact) await recordFact(ledger, { ...fact, meta: metaForStep(meta, 'import') });
+    await catchUp(ports);
+  };
+  if (obstacle === 'changed' && candidate.importForReview) {
+    const awaitingReview = models.certificates.listByAddress(address).filter(isAwaitingReview);
+    if (awaitingReview.length >= AWAITING_REVIEW_MAX || !takeQuota()) return 'rate-limited';
+    await record(candidate.importForReview);
+  }
+  if (obstacle) return obstacle;
+  if (!takeQuota()) return 'rate-limited';
+  // The pin comes first, because its stream decides between two keys that arrive at once.
+  const command = {
+    type: 'TrustOnFirstUse',
+    address,
+    key: id,
+    signingDomain,
+    replaces: pinned,
+    at: meta.atMs,
+  } as const;
+  const result = await execute(ledger, partnerDecider, partnerStream(address), command, meta);
+  if (result.kind === 'refused') return 'has-key';
+  await record(candidate.importForUse);
+  ports.log.info({ address, key: id, mail: offer.messageRef.spoolId }, 'trusted a key on first use');
+  return 'accepted';
+}
+
+type ImportFact =
+  Omit<Extract<Fact, { of: 'certificate' }>, 'meta'> | Omit<Extract<Fact, { of: 'partner-key' }>, 'meta'>;
+
+interface Candidate {
+  /** Null if it is already stored. */
+  readonly importForUse: ImportFact | null;
+  /** Null for an OpenPGP key too, since those are always stored for review. */
+  readonly importForReview: ImportFact | null;
+  /** Whether it is a later certificate for the pinned public key. */
+  isRenewalOf(pinned: string | null): boolean;
+  hasSameKey(known: KnownCertificate): boolean;
+}
+
+function toCandidate(
+  models: ReadModels,
+  { address, key }: FirstUseOffer,
+  at: number,
+): Candidate | FirstUseOutcome {
+  if (key.technology === 'openpgp') {
+    const { fingerprint, receivedKey } = key;
+    const facts = receivedKey?.facts ?? models.partnerKeys.get(fingerprint)?.facts;
+    if (!facts?.usages.includes('encrypt') || receivedKey?.revoked || (facts.expiresAt ?? Infinity) <= at)
+      return 'unusable';
+    const command =
+      receivedKey &&
+      ({
+        type: 'ImportPartnerKey',
+        fingerprint,
+        origin: receivedKey.origin,
+        ...receivedKey.facts,
+        at,
+      } as const);
+    const importForUse = command && ({ of: 'partner-key', command } as const);
+    return { importForUse, importForReview: null, isRenewalOf: () => false, hasSameKey: () => false };
+  }
+  const facts = toCertificateDetails(readCertificateCached(key.certificate), null);
+  if (!facts.usages.includes('encrypt') || facts.usages.includes('ca') || facts.notAfter < at)
+    return 'unusable';
+  // It would count as a certificate of those addresses too, and conflict with their real ones.
+  if (facts.addresses.some((certificateAddress) => addressKey(certificateAddress) !== addressKey(address)))
+    return 'other-addresses';
+  const command = buildImportCommand(models, facts, 'first-use', at);
+  if (certificateDecider.decide(command, certificateDecider.initialState).kind === 'refused')
+    return 'other-addresses';
+  const isNew = isNewCertificate(models.certificates.get(facts.sha256));
+  const hasSameKey = (known: KnownCertificate): boolean =>
+    known.facts.publicKeySha256 === facts.publicKeySha256 &&
+    known.status === 'known' &&
+    known.trust !== 'distrusted';
+  return {
+    importForUse: isNew ? { of: 'certificate', command } : null,
+    importForReview: isNew ? { of: 'certificate', command: { ...command, origin: 'changed-key' } } : null,
+    hasSameKey,
+    isRenewalOf(pinned) {
+      const previous = pinned === null ? null : models.certificates.get(pinned.replace(/^smime\//, ''));
+      return previous !== null && hasSameKey(previous) && previous.facts.notAfter < facts.notAfter;
+    },
+  };
+}
+
+const isAwaitingReview = ({ origin, trust, status }: KnownCertificate): boolean =>
+  origin === 'changed-key' && trust === 'by-path' && status === 'known';
+
+/** An OpenPGP key that merely awaits review is no obstacle, because anyone could have sent it. */
+async function findRejectionReason(
+  { models, validator, nowMs }: FirstUsePorts,
+  { address, key }: FirstUseOffer,
+  { hasSameKey }: Candidate,
+): Promise<FirstUseOutcome | null> {
+  const names = models.keyAssignments.listAddressVariants(address);
+  const knownTechnologies = names.flatMap((name) => [
+    ...models.certificates.listByAddress(name).flatMap((known) => (hasSameKey(known) ? [] : ['smime'])),
+    ...models.partnerKeys
+      .listByAddress(name)
+      .flatMap(({ status }) => (status === 'untrusted' ? [] : ['openpgp'])),
+    ...(models.partners.pinnedKey(name)?.split('/', 1) ?? []),
+  ]);
+  if (knownTechnologies.includes(key.technology)) return 'changed';
+  const certificate = await findEncryptionCertificate(models, address, validator, nowMs());
+  if (
+    certificate.found ||
+    certificate.failedLookup ||
+    (await findEncryptionOpenPgpKey(models, address, nowMs())).found
+  )
+    return 'has-key';
+  if (findDiscoveredDomain(models, address)?.accepted.keys.length) return 'has-key';
+  if (knownTechnologies.length > 0) return 'changed';
+  return hasPassword(models, new Set(names.map(addressKey))) ? 'has-password' : null;
+}
+
+/** A PDF password with any of our users, an invitation to choose one, or a webmail account. */
+function hasPassword({ pdf, webmail }: ReadModels, names: ReadonlySet<string>): boolean {
+  return (
+    [...names].some((name) => webmail.listAccounts(name).some(({ status }) => status === 'open')) ||
+    [...pdf.pairs(), ...pdf.openInvitations()].some(({ recipient }) => names.has(addressKey(recipient)))
+  );
+}
+
+/** The counters are in memory, so a restart resets them. */
+function createDailyQuota(nowMs: () => number): (domain: string) => boolean {
+  let day = { sinceMs: 0, total: 0, byDomain: new Map<string, number>() };
+  return (domain) => {
+    if (nowMs() - day.sinceMs >= DAY_MS) day = { sinceMs: nowMs(), total: 0, byDomain: new Map() };
+    const count = day.byDomain.get(domain) ?? 0;
+    if (count >= PER_DOMAIN_MAX || day.total >= PER_DAY_MAX) return false;
+    day.byDomain.set(domain, count + 1);
+    day.total += 1;
+    return true;
+  };
+}

@@ -1,0 +1,246 @@
+/**
+ * Publishes webmail account changes to the servers and emails the account's owner: a new password, removed two-factor
+ * authentication, a closed account or an invitation. Also sends reminders and expires invitations.
+ *
+ * One gateway runs this job, and so does every gateway that is offline.
+ * A change is recorded as published after it is queued; a crash in between sends it again,
+ * which is harmless.
+ * An account's `publishedVersion` is its last published change; `unpublishedVersion` awaits publication.
+ */
+
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import type { NoticeContent } from '#domain/partners/notices/notice-content.ts';
+import { accountsToSupersede } from '#domain/partners/webmail/address-accounts.ts';
+import {
+  invitationNotice,
+  newPasswordNotice,
+  twoFactorRemovedNotice,
+} from '#domain/partners/webmail/notices.ts';
+import {
+  accountStream,
+  type WebmailAccount,
+  type WebmailAccountCommand,
+  webmailAccountDecider,
+} from '#domain/partners/webmail/webmail-account.ts';
+import { ERASED_ADDRESS } from '#domain/users/erasure/pseudonym.ts';
+import { catchUp, hasPassed, nodeMeta, type ProtectContext } from '#node/mail/context/context.ts';
+import { findSenderName } from '#node/mail/notices/letterhead.ts';
+import { buildNoticeMessage } from '#node/mail/notices/send-notice.ts';
+import { buildSystemMailCopy, type SystemMailSigner } from '#node/mail/notices/system-mail.ts';
+import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
+import { invitationLink } from '#node/partners/webmail/protocol/invitation-link.ts';
+import {
+  queueMailboxRecord,
+  resolvePartnerLanguage,
+  toMailboxRecord,
+} from '#node/partners/webmail-accounts/mailbox-record.ts';
+import { metaForAccount } from '#node/partners/webmail-accounts/new-password.ts';
+import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
+import { runAll } from '#node/platform/runtime/run-all.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
+import { execute, isLogReadOnly } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import type { FollowUpMessage } from '#node/storage/queue/queue-header.ts';
+import { groupByOwner, listAccountsForSender } from '#projections/webmail-owners.ts';
+import type { PasswordDeliveryPorts } from './deliver-password.ts';
+
+const POLL_MS = 1000; // A user who gets a new password by telephone signs in immediately.
+
+export interface ChangePorts
+  extends Omit<ProtectContext, 'settings'>,
+    Pick<PasswordDeliveryPorts, 'pdfKeys'> {
+  readonly settings?: { readonly timeZone?: string | undefined };
+  readonly ledger: PasswordDeliveryPorts['ledger'] & Pick<LedgerPort, 'status'>;
+  readonly signSystemMail: SystemMailSigner;
+  /** Whether this gateway is the one that runs the job. */
+  readonly isLeader: () => Promise<boolean>;
+  readonly gateways: { mayHaveUnmergedChanges(): Promise<boolean> };
+}
+
+export function accountChangesJob(ports: ChangePorts): Job {
+  const run = (): Promise<void> => publishAccountChanges(ports);
+  return { name: 'publish webmail account changes', intervalMs: POLL_MS, run, runAtStart: true };
+}
+
+/** `publish` also notifies the owner. */
+type DueAction = 'supersede' | 'expire' | 'publish' | 'remind';
+
+export async function publishAccountChanges(ports: ChangePorts): Promise<void> {
+  const { models, ledger, isLeader } = ports;
+  const { webmail } = models;
+  if (webmail.policy.url === null || webmail.servers().length === 0) return;
+  const superseded = new Set(
+    [...webmail.accountGroups()]
+      .flatMap((accounts) => groupByOwner(models, accounts))
+      .flatMap(accountsToSupersede),
+  );
+  const due = [...webmail.accounts()].flatMap((account) => {
+    const action = superseded.has(account) ? 'supersede' : findDueAction(ports, account);
+    return action === null ? [] : [{ account, action }];
+  });
+  if (due.length === 0) return;
+  const isOffline = (await ledger.offline.status()).active;
+  if (!isOffline && !((await ledger.status()).writable && (await isLeader()))) return;
+  const runnable = isOffline ? due.filter(({ account, action }) => worksOffline(account, action)) : due;
+  const tasks = runnable.map((task) => () => handleDue(ports, task.account, task.action));
+  await runAll(tasks, isLogReadOnly);
+}
+
+/** An owner's closure may have been recorded offline, where its version is not final. The server already enforces it. */
+const worksOffline = ({ closed }: WebmailAccount, action: DueAction): boolean =>
+  action === 'remind' || (action === 'publish' && closed?.by !== 'partner');
+
+async function handleDue(ports: ChangePorts, account: WebmailAccount, action: DueAction): Promise<void> {
+  const { unpublishedVersion: unpublished, reminders } = account;
+  if (action === 'supersede')
+    await recordCommand(ports, account, { type: 'SupersedeWebmailAccount', at: ports.nowMs() });
+  // A gateway that is cut off may have seen the invitation accepted. Expiry would destroy the messages that it delivered.
+  if (action === 'expire' && !(await ports.gateways.mayHaveUnmergedChanges()))
+    await recordCommand(ports, account, { type: 'ExpireWebmailInvitation', at: ports.nowMs() });
+  if (action === 'publish' && unpublished !== null) {
+    await notify(ports, account, false);
+    await recordCommand(ports, account, {
+      type: 'RecordWebmailChangeTold',
+      change: unpublished,
+      at: ports.nowMs(),
+    });
+  }
+  if (action === 'remind') {
+    await notify(ports, account, true);
+    await recordCommand(ports, account, {
+      type: 'RemindWebmailPartner',
+      number: reminders + 1,
+      at: ports.nowMs(),
+    });
+  }
+}
+
+function findDueAction(ports: ChangePorts, account: WebmailAccount): DueAction | null {
+  const { models } = ports;
+  const { invitedUntil, unpublishedVersion: unpublished, reminders, openedAt } = account;
+  if (invitedUntil !== null && hasPassed(ports, invitedUntil)) return 'expire';
+  if (unpublished !== null) return 'publish';
+  const { remindAfterDays } = models.pdf.policy.registration;
+  const days = remindAfterDays.toSorted((a, b) => a - b)[reminders];
+  return invitedUntil !== null && days !== undefined && hasPassed(ports, openedAt + days * DAY_MS)
+    ? 'remind'
+    : null;
+}
+
+const REASONS: Partial<Record<WebmailAccountCommand['type'], string>> = {
+  ExpireWebmailInvitation: 'the invitation has ended',
+  SupersedeWebmailAccount: 'another account was opened for this address during a network partition',
+};
+
+async function recordCommand(
+  { ledger, feed, node }: ChangePorts,
+  account: WebmailAccount,
+  command: WebmailAccountCommand,
+): Promise<void> {
+  const { address, version } = account;
+  const reason = REASONS[command.type] ?? '';
+  const meta = nodeMeta(node, `webmail|${command.type}|${address}|${version}`, reason, command.at);
+  await execute(
+    ledger,
+    webmailAccountDecider,
+    accountStream(account),
+    command,
+    metaForAccount(meta, account),
+  );
+  await catchUp({ ledger, feed });
+}
+
+/** The mailbox record is delivered first, so that the link in the notice works. */
+async function notify(ports: ChangePorts, account: WebmailAccount, isReminder: boolean): Promise<void> {
+  const { models, node } = ports;
+  const language = resolvePartnerLanguage(models, account, account.sender);
+  const servers = models.webmail.servers().map(({ name }) => name);
+  const message = await buildFollowUpMessage(ports, account, isReminder);
+  // The envelope of the record ends up in the trace.
+  const address = account.opened === 0 ? ERASED_ADDRESS : account.address;
+  await queueMailboxRecord(ports, { address }, toMailboxRecord(account, language), {
+    servers,
+    node,
+    nowMs: ports.nowMs(),
+    followUp: message ?? undefined,
+  });
+}
+
+async function buildFollowUpMessage(
+  ports: ChangePorts,
+  account: WebmailAccount,
+  isReminder: boolean,
+): Promise<FollowUpMessage | null> {
+  const {
+    address,
+    status,
+    invitedUntil,
+    password,
+    unpublishedVersion: unpublished,
+    spoolId,
+    reminders,
+  } = account;
+  if (status !== 'open') return null;
+  // The first password replaces none, and the message that needs it has its own notification.
+  if (unpublished === account.firstPassword) return null;
+  // An operator's or sender's change applies to several accounts, and one email for each organisation reports it.
+  const openAccounts = listAccountsForSender(ports.models, address, account.sender).filter(
+    (other) => other.status === 'open',
+  );
+  const reportingAccount =
+    openAccounts.find((other) => other.invitedUntil === null && !other.isSuperseded) ?? openAccounts[0];
+  if (invitedUntil === null && reportingAccount?.suffix !== account.suffix) return null;
+  const { users } = ports.models;
+  const isLocalSender = users.findDomain(account.sender) !== null;
+  const sender = isLocalSender ? account.sender : `MAILER-DAEMON@${ports.hostname}`;
+  const isInvitation = invitedUntil !== null;
+  const changeKind = password > account.publishedVersion ? 'newPassword' : 'twoFactorRemoved';
+  const content = isInvitation
+    ? await buildInvitation(ports, account, isReminder)
+    : buildChangeNotice(ports, account, findSenderName(ports.models, sender, address));
+  const message = buildNoticeMessage(ports, {
+    id: `webmail ${isReminder ? `reminder ${reminders + 1}` : 'change'} ${unpublished ?? password} ${address}${account.suffix}`,
+    spoolId: spoolId === '' ? `${ports.node}.0.webmail-account` : spoolId,
+    kind: isInvitation ? 'webmailInvitation' : changeKind,
+    language: resolvePartnerLanguage(ports.models, account, account.sender),
+    content,
+    from: sender,
+    to: address,
+    signing: 'webmail',
+    allowsBounce: isInvitation && isLocalSender, // To the sender of the waiting message.
+  });
+  const { header, chunks } = await buildSystemMailCopy(message, ports);
+  return { header, mail: Buffer.concat([...chunks]).toString('base64') };
+}
+
+async function buildInvitation(
+  { models, pdfKeys, settings = {} }: ChangePorts,
+  account: WebmailAccount,
+  isReminder: boolean,
+): Promise<NoticeContent> {
+  const { address, sender, password, invitedUntil } = account;
+  const stream = accountStream(account);
+  const secret = await pdfKeys.webmailPassword({ stream, version: password });
+  return invitationNotice(resolvePartnerLanguage(models, account, sender), {
+    sender: findSenderName(models, sender, address),
+    address,
+    isReminder,
+    untilMs: invitedUntil ?? 0,
+    timeZone: resolveTimeZone(settings),
+    link: invitationLink(getWebmailUrl(models, sender) ?? '', address, secret),
+  });
+}
+
+function buildChangeNotice({ models }: ChangePorts, account: WebmailAccount, sender: string): NoticeContent {
+  const { handedOver, password, publishedVersion: published, twoFactorRemovedVersion } = account;
+  const language = resolvePartnerLanguage(models, account, account.sender);
+  const url = getWebmailUrl(models, account.sender) ?? '';
+  if (password <= published) return twoFactorRemovedNotice(language, { sender, url });
+  const isSentSeparately = handedOver || models.pdf.policy.delivery === 'messenger';
+  return newPasswordNotice(language, {
+    sender,
+    url,
+    isTwoFactorRemoved: twoFactorRemovedVersion > published,
+    password: isSentSeparately ? 'separately' : { sharedBy: sender },
+  });
+}

@@ -1,0 +1,208 @@
+/**
+ * Imports the items fetched from webmail servers (node/mail/send/webmail/poller.ts). Replies enter the pipeline as
+ * incoming mail on their own listener; notifications change accounts or are written to the trace.
+ *
+ * A server is trusted only to identify the mailbox: sender, session and id are generated here, and mail goes only to
+ * our own domains. An imported item is marked, and removed once its server has deleted its copy. An unreadable one is
+ * set aside. One that only another gateway can understand is marked for `send` to return to the server.
+ */
+
+import { mkdirSync, readdirSync, renameSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import {
+  type VisitorSubmissionHeader,
+  visitorSubmissionId,
+} from '#domain/partners/contact/visitor-submission.ts';
+import {
+  hasFromAddress,
+  parseSubmissionName,
+  type SubmissionHeader,
+} from '#domain/partners/webmail/submission.ts';
+import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
+import type { SpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
+import { type ProtectContext, withSealedFile } from '#node/mail/context/context.ts';
+import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
+import { importVisitorMessage } from '#node/mail/protect/partners/contact/import-visitor-message.ts';
+import {
+  type BrowserMessage,
+  partnerEnvelope,
+  partnerSpoolId,
+  spoolPartnerMail,
+} from '#node/mail/protect/partners/portal/spool-partner-mail.ts';
+import { type NoteHeader, parseNoteHeader } from '#node/partners/webmail/protocol/notes.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
+import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { type OpenedFile, openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import type { SpoolWriter } from '#node/storage/spool/spool-writer.ts';
+import type { NotificationHandler } from './apply-notification.ts';
+import { importUploadedKey } from './import-uploaded-key.ts';
+import { resolvePdfMailboxOwner } from './pdf-mailboxes.ts';
+
+const POLL_MS = 500;
+const LOG_RETRY_MS = 3000;
+/** During a partition, a gateway does not know the accounts and recalls of the other side. */
+const UNKNOWN_GRACE_MS = 7 * DAY_MS;
+const RETURN_INTERVAL_MS = 10_000;
+/** Errors of the `keys` process, the disk or replication. */
+const TRANSIENT_CODES = new Set(['unavailable', 'spool-full', 'spool-broken', 'spool-fault', 'not-copied']);
+/** The prefix of a reply's file name. */
+const REPLY_KIND = 'a';
+const NOTIFICATION_FILE = /^n\.[0-9A-HJKMNP-TV-Z]{26}\.sgf$/;
+
+export interface SubmissionPorts
+  extends Pick<ProtectContext, 'settings' | 'node' | 'hostname' | 'models' | 'nowMs' | 'log'> {
+  readonly layout: Pick<Layout, 'webmailSubmissions' | 'publishedHead'>;
+  readonly keys: Pick<KeysPort, 'openSealedKey' | 'sealToken' | 'openToken' | 'pdfMailboxName'>;
+  readonly spool: SpoolWriter;
+  readonly replicator: Pick<SpoolReplicator, 'spoolingHook' | 'idPrefix'>;
+  readonly handleNotification: NotificationHandler;
+  readonly write: WriteSystemMail;
+  readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
+}
+
+/** Returns a function that stops the import. */
+export function startSubmissionImport(ports: SubmissionPorts): () => Promise<void> {
+  const folder = ports.layout.webmailSubmissions;
+  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
+  let lastError = '';
+
+  /** When the deferred items are next tried. One that waits for the event log does not delay the others. */
+  const retryAtMs = new Map<string, number>();
+  /** Items that could not be returned to the server, and when to offer them again. */
+  const returnAtMs = new Map<string, number>();
+
+  async function importAll(signal: AbortSignal): Promise<void> {
+    const names = readdirSync(folder).sort();
+    for (const [name, atMs] of returnAtMs) if (atMs <= performance.now()) returnAtMs.delete(name);
+    for (const name of names) {
+      if (signal.aborted) return;
+      const submission = parseSubmissionName(name.replace(/\.sgf$/, ''));
+      const visitorId = visitorSubmissionId(name.replace(/\.sgf$/, ''));
+      const isWaiting = submission !== null || visitorId !== null || NOTIFICATION_FILE.test(name);
+      if (!isWaiting || performance.now() < (retryAtMs.get(name) ?? 0)) continue;
+      const path = join(folder, name);
+      let suffix = 'taken';
+      try {
+        if (visitorId !== null) await importFromVisitor(ports, visitorId, path);
+        else if (submission?.kind === REPLY_KIND) await importReply(ports, submission, path);
+        else if (!submission) await importNotification(ports, path);
+        else await importUploadedKey(ports, requireAccount(ports, submission.mailbox), submission.id, path);
+      } catch (error) {
+        const { code = '', message, syscall } = error as NodeJS.ErrnoException;
+        if (code === 'too-early') continue;
+        if (code === 'not-known-here' && ports.nowMs() - statSync(path).mtimeMs < UNKNOWN_GRACE_MS) {
+          if (returnAtMs.has(name)) continue;
+          returnAtMs.set(name, performance.now() + RETURN_INTERVAL_MS);
+          retryAtMs.delete(name);
+          renameSync(path, `${path}.unknown`);
+          continue;
+        }
+        // The item is not at fault, so it is retried.
+        if (isLogUnavailable(error) || TRANSIENT_CODES.has(code) || syscall !== undefined) {
+          if (message !== lastError) ports.log.warn({ name, error: message }, 'import from webmail deferred');
+          lastError = message;
+          if (isLogUnavailable(error)) retryAtMs.set(name, performance.now() + LOG_RETRY_MS);
+          else if (syscall === undefined) return;
+          continue; // Only this file may be affected, and replies do not need the event log.
+        }
+        ports.log.error({ name, error: message }, 'import from webmail rejected');
+        suffix = 'refused';
+      }
+      retryAtMs.delete(name);
+      renameSync(path, `${path}.${suffix}`);
+      syncFolder(folder);
+    }
+  }
+
+  return poll(POLL_MS, importAll, (error) =>
+    ports.log.error({ error: error.message }, 'import from webmail failed'),
+  );
+}
+
+function requireAccount({ models }: SubmissionPorts, mailbox: string): WebmailAccount {
+  const account = models.webmail.findAccountByName(mailbox);
+  if (!account) throw Object.assign(new Error('unknown mailbox'), { code: 'not-known-here' });
+  return account;
+}
+
+async function importNotification(ports: SubmissionPorts, path: string): Promise<void> {
+  const file = await openSealedFile<NoteHeader>(path, (box) => ports.keys.openSealedKey({ box }));
+  file.close();
+  const note = parseNoteHeader(file.header);
+  await ports.handleNotification(note, ports.models.webmail.findAccountByName(note.mailbox));
+}
+
+async function importReply(
+  ports: SubmissionPorts,
+  { id, mailbox }: { readonly id: string; readonly mailbox: string },
+  path: string,
+): Promise<void> {
+  const { models } = ports;
+  return withSealedFile(path, ports.keys, async (file: OpenedFile<SubmissionHeader>) => {
+    const { header: submission, octets } = file;
+    const { pdfProof } = submission;
+    const address = pdfProof
+      ? await resolvePdfMailboxOwner(ports, mailbox, pdfProof)
+      : requireAccount(ports, mailbox).address;
+    if (!hasFromAddress(octets, address)) throw new Error('the author is not the owner of the mailbox');
+    const recipients = submission.recipients.filter(
+      (recipient) => models.users.findDomain(recipient) !== null,
+    );
+    if (recipients.length === 0) throw new Error('no recipient is in a hosted domain');
+    // Identical on all gateways, so that mailboxes can deduplicate the message if two import it
+    // (docs/reference/webmail.md).
+    const messageId = `<${id}@${recipients[0]?.split('@').at(-1)}>`;
+    const { peerAddress } = submission;
+    await spoolMessage(ports, {
+      id,
+      listener: 'webmail',
+      author: address,
+      recipients,
+      peerAddress,
+      octets,
+      messageId,
+    });
+  });
+}
+
+const importFromVisitor = (ports: SubmissionPorts, id: string, path: string): Promise<void> =>
+  withSealedFile(path, ports.keys, (file: OpenedFile<VisitorSubmissionHeader>) =>
+    importVisitorMessage(ports, id, file, (message) => spoolMessage(ports, message)),
+  );
+
+async function spoolMessage(ports: SubmissionPorts, message: BrowserMessage): Promise<void> {
+  const { listener, author, peerAddress } = message;
+  const spoolId = partnerSpoolId(ports.replicator, message.id);
+  const header: SpoolHeader = {
+    v: 1,
+    spoolId,
+    envelope: partnerEnvelope(author, message.recipients),
+    session: {
+      sessionId: spoolId,
+      listener,
+      zone: 'outside',
+      helo: listener,
+      esmtp: true,
+      tls: null,
+      authenticatedAs: author,
+      peerAddress,
+      peerPort: 0,
+      localPort: 0,
+      receivedAtMs: ports.nowMs(),
+    },
+    sizeBytes: message.octets.sizeBytes,
+    messageIdMade: null,
+  };
+  await spoolPartnerMail(
+    ports,
+    { ...message, header, from: listener },
+    ports.replicator.spoolingHook(spoolId),
+  );
+}

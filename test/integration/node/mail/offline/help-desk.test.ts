@@ -1,0 +1,443 @@
+/** The help desk on a gateway without a majority: its actions, their merge, and the conflicts that operators are told of. */
+import assert from 'node:assert/strict';
+import { appendFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { apiTokenDecider, apiTokenStream, tokenActor } from '#domain/admin/api-tokens/api-token.ts';
+import { approvalPolicyDecider } from '#domain/admin/approvals/approval-policy.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
+import { pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
+import { pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
+import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
+import { createOperatorsService } from '#node/admin/features/access/operators/operators-service.ts';
+import { createLocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
+import { watchOfflineConflicts } from '#node/admin/features/mail/queue/offline-conflicts.ts';
+import { pdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
+import { webmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
+import { requireCompleteView } from '#node/admin/server/api/offline-view.ts';
+import { loadOperatorActions } from '#node/cluster/shadow/owner/operator-actions.ts';
+import { createOfflineActionCalls } from '#node/mail/offline/action-calls.ts';
+import { execute, loadState, toNewEvent } from '#node/storage/ledger/execute.ts';
+import {
+  buildQuarantineId,
+  isBeingReleased,
+  quarantineFilePath,
+  writeSidecar,
+} from '#node/storage/spool/quarantine-folder.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { type CutPair, cutPair, LIMIT_MS } from '#test/support/node/mail/offline/cut-pair.ts';
+import { bothSides, SENDER, type Side } from './both-sides.ts';
+
+let pair: CutPair;
+let on: ReturnType<typeof bothSides>;
+let standbyModels: ReadModels;
+
+before(async () => {
+  pair = await cutPair();
+  on = bothSides(pair);
+});
+after(() => pair?.stop());
+
+const by = (operator = 'hanna', reason = 'phone call') => pair.real.by(operator, reason);
+const pairOf = (recipient: string) => ({ sender: SENDER, recipient });
+
+/** What `web` has on this side. The standby's read models stay at the cut. */
+function webDeps(side: Side) {
+  if (side === 'voter') return pair.voter;
+  const { layout, keys, ledger, localLedger } = pair.standby;
+  const protect = createOfflineActionCalls(ledger);
+  const feed = { waitForPosition: async () => {} };
+  return { ...pair.voter, layout, keys, ledger: localLedger, models: standbyModels, feed, protect };
+}
+
+const pdf = (side: Side) => pdfService(webDeps(side));
+
+/** Its traces report every release as queued. */
+function queue(side: Side) {
+  const deps = webDeps(side);
+  const decided = {
+    atMs: Number.MAX_SAFE_INTEGER,
+    recipients: [{ recipient: OTTO, end: 'delivered', rule: null }],
+  };
+  const traces = { handleQuery: async () => ({ sources: [{ of: null, mails: [{ parts: { decided } }] }] }) };
+  return createLocalQueue({ ...deps, quarantine: deps.protect, journal: { write() {} }, traces });
+}
+
+const OTTO = 'otto@partner.example';
+
+function quarantine(sides: readonly Side[], recipient = OTTO) {
+  const spoolId = newSpoolId('voter', 1, Date.now());
+  const holdId = buildQuarantineId(spoolId, [recipient]);
+  for (const { layout } of sides.map((side) => pair[side])) {
+    mkdirSync(layout.spoolQuarantine, { recursive: true });
+    writeFileSync(quarantineFilePath(layout, holdId), '');
+    const details = {
+      sender: SENDER,
+      recipients: [recipient],
+      sizeBytes: 0,
+      reason: 'review',
+      rule: 'review',
+      heldAtMs: 1,
+    };
+    writeSidecar(layout, { v: 1, holdId, spoolId, ...details });
+  }
+  const isOn = (side: Side): boolean =>
+    queue(side)
+      .listQuarantined()
+      .some((row) => row.holdId === holdId);
+  return { spoolId, id: holdId, isOn };
+}
+
+async function cut(): Promise<void> {
+  await on.caughtUp('voter');
+  await on.caughtUp('standby');
+  standbyModels = new ReadModels();
+  for (const event of await pair.voter.ledger.read(1n, 1000)) standbyModels.apply(event);
+  await pair.cut();
+}
+
+/** Merges, with an interruption after the first write. Returns the voter's alerts about this merge. */
+async function heal(mails: readonly object[] = []) {
+  const traces = { handleQuery: async () => ({ sources: [{ of: null, mails }] }) };
+  const conflicts = watchOfflineConflicts({ ...pair.voter, queue: queue('voter'), traces });
+  const earlier = conflicts.alerts().map(({ facts }) => facts.name);
+  await pair.heal(1);
+  await pair.heal();
+  await on.caughtUp('voter');
+  assert.equal(await pair.standby.journal.read(), null);
+  await conflicts.job.run(new AbortController().signal);
+  return conflicts.alerts().filter(({ facts }) => !earlier.includes(facts.name));
+}
+
+const conflictKinds = (alerts: Awaited<ReturnType<typeof heal>>) => alerts.map(({ facts }) => facts.context);
+const refusedAs = (code: string) => (error: { messageCode?: { code: string } }) =>
+  error.messageCode?.code === `refused.offline.${code}`;
+
+describe('PDF passwords without a majority', () => {
+  it('are listed and shown, also if made offline, and each view is recorded with operator, time and reason', async () => {
+    const old = await on.pdf('voter', 'old@clients.example');
+    await cut();
+    const fresh = await on.pdf('standby', 'new@clients.example');
+    const detail = await pdf('standby').pair(pairOf('new@clients.example'));
+    assert.deepEqual(
+      detail?.history.map(({ number }) => number),
+      [fresh.version],
+    );
+    const listed = await pdf('standby').pairs({ search: 'new@', page: 0, pageRows: 10 });
+    assert.equal(listed.total, 1);
+    const views = [
+      { recipient: 'old@clients.example', password: old, actor: by() },
+      { recipient: 'new@clients.example', password: fresh, actor: by() },
+    ];
+    for (const { recipient, password, actor } of views) {
+      const shown = await pdf('standby').show({ ...pairOf(recipient), number: password.version }, actor);
+      assert.equal(shown.password, password.text);
+    }
+    await pair.restartStandby();
+    assert.deepEqual(await heal(), []);
+    for (const { recipient, actor } of views) {
+      const events = await pair.voter.ledger.readStream(pdfPairStream(SENDER, recipient));
+      assert.deepEqual(
+        events.slice(1).map((event) => [event.kind, event.actor, event.atMs, event.reason]),
+        [['PdfPasswordShown', 'operator/hanna', actor.atMs, 'made offline on standby: phone call']],
+      );
+    }
+  });
+
+  it('are not denied while a gateway that may have made one is unreachable', async () => {
+    const members = [
+      { node: 'a', name: 'gw-1', alive: true },
+      { node: 'b', name: 'gw-2', alive: false },
+    ];
+    const check = (quorum: boolean, untilMs: number | null, confirmAbsence = true) =>
+      requireCompleteView(
+        {
+          models: { gateways: { members } },
+          cluster: { view: async () => ({ self: 'a', quorum, members }) },
+          ledger: { offline: { status: async () => ({ untilMs }) } },
+        },
+        { confirmAbsence },
+      );
+    await assert.rejects(check(true, 1), /unreachable: gw-2/);
+    await assert.rejects(check(false, null), /unreachable: gw-2/);
+    await assert.rejects(check(false, 1, false), /unreachable: gw-2/);
+    await check(true, 1, false);
+    await check(true, null);
+    members[1]!.alive = true;
+    await check(true, 1);
+  });
+
+  it('report a conflict if one was shown here and reset there', async () => {
+    const recipient = 'reset@clients.example';
+    const { version } = await on.pdf('voter', recipient);
+    await cut();
+    await pdf('voter').reset(pairOf(recipient), by('vera'));
+    await pdf('standby').show({ ...pairOf(recipient), number: version }, by());
+    const alerts = await heal();
+    const shown = (await pair.voter.ledger.readStream(pdfPairStream(SENDER, recipient))).at(-1)!;
+    assert.deepEqual(conflictKinds(alerts), ['password']);
+    assert.match(
+      alerts[0]!.sentence,
+      new RegExp(`shown or resent offline on standby.*: ${shown.position}\\.`),
+    );
+    assert.equal(await on.current('voter', recipient), null);
+  });
+
+  it('do not bring back an address that was erased meanwhile', async () => {
+    const recipient = 'gone@clients.example';
+    const { version } = await on.pdf('voter', recipient);
+    const message = quarantine(['standby'], recipient);
+    await cut();
+    await pdf('standby').show({ ...pairOf(recipient), number: version }, by('hanna', `${recipient} called`));
+    await queue('standby').act({ act: 'drop', id: message.id }, by());
+    await on.erase(recipient);
+    const { position } = await pair.voter.ledger.head();
+    assert.deepEqual(conflictKinds(await heal()), ['erased']);
+    const merged = await pair.voter.ledger.read(position + 1n, 100);
+    assert.deepEqual(
+      merged.filter(({ actor }) => actor === 'operator/hanna').map(({ kind }) => kind),
+      ['PdfPasswordShown', 'HeldMailDropped'],
+    );
+    for (const { stream, reason, payload } of merged)
+      assert.doesNotMatch(`${stream} ${reason} ${Buffer.from(payload)}`, /gone@/);
+  });
+
+  it('are not sent to the sender again by the merge, nor once the recipient has chosen their own', async () => {
+    const sent = 'sent@clients.example';
+    const chosen = 'chosen@clients.example';
+    for (const recipient of [sent, chosen]) await on.pdf('voter', recipient);
+    await cut();
+    for (const recipient of [sent, chosen]) await pdf('standby').resendNotice(pairOf(recipient), by());
+    const command = { type: 'RecordPdfNotice', requestVersion: 2, at: pair.voter.nowMs() } as const;
+    await execute(pair.standby.ledger, pdfPairDecider, pdfPairStream(SENDER, sent), command, by());
+    await pdf('voter').show({ ...pairOf(sent), number: 1 }, by('vera')); // The versions no longer match.
+    await on.choose('voter', chosen, 'a password of my own');
+    assert.deepEqual(await heal(), []);
+    for (const recipient of [sent, chosen]) {
+      const state = await loadState(pair.voter.ledger, pdfPairDecider, pdfPairStream(SENDER, recipient));
+      assert.equal(state.pendingNoticeVersion, null);
+    }
+    const events = await pair.voter.ledger.readStream(pdfPairStream(SENDER, sent));
+    assert.deepEqual(
+      events.slice(2).map(({ kind }) => kind),
+      ['PdfNoticeAsked', 'PdfNoticeSent'],
+    );
+  });
+
+  it('unlock at once, and report later failures that the merge has cleared', async () => {
+    const recipient = 'locked@clients.example';
+    const sent = await on.pdf('voter', recipient);
+    await cut();
+    for (let n = 0; n < 3; n++) await on.signIn('standby', recipient, sent, 'wrong');
+    assert.equal(await on.signIn('standby', recipient, sent, sent.text), 'locked');
+    assert.ok((await pdf('standby').pair(pairOf(recipient)))?.lockedUntilMs);
+    await pdf('standby').unlock(pairOf(recipient), by());
+    assert.equal((await pdf('standby').pair(pairOf(recipient)))?.lockedUntilMs, null);
+    assert.notEqual(await on.signIn('standby', recipient, sent, sent.text), 'locked');
+    pair.real.advance(1000);
+    await on.signIn('voter', recipient, sent, 'wrong');
+    assert.deepEqual(conflictKinds(await heal()), ['lockout']);
+    const events = await pair.voter.ledger.readStream(pdfAccessStream(SENDER, recipient));
+    assert.equal(events.filter(({ kind }) => kind === 'PdfAccountUnlocked').length, 1);
+  });
+});
+
+describe('a PDF command without a sender', () => {
+  it('asks for the sender instead of blaming the unreachable gateway', async () => {
+    const recipient = 'no-sender@clients.example';
+    await on.pdf('voter', recipient);
+    await cut();
+    await assert.rejects(pdf('standby').unlock({ sender: '*', recipient }, by()), /Specify the sender/);
+    await heal();
+  });
+});
+
+describe('waiting messages without a majority', () => {
+  it('are deleted on the other side too, and others stay', async () => {
+    const deleted = quarantine(['voter', 'standby']);
+    const other = quarantine(['voter', 'standby']);
+    await cut();
+    await queue('standby').act({ act: 'drop', id: deleted.id }, by());
+    assert.deepEqual([deleted.isOn('standby'), deleted.isOn('voter')], [false, true]);
+    assert.deepEqual(await heal(), []);
+    assert.deepEqual([deleted.isOn('voter'), other.isOn('voter')], [false, true]);
+    // The standby's copy reflects it, so it is no reason for the voter to keep its own.
+    const { ledger } = pair.voter;
+    assert.deepEqual((await loadOperatorActions(ledger, deleted.spoolId)).deleted, [OTTO]);
+    assert.deepEqual((await loadOperatorActions(ledger, deleted.spoolId, 'another gateway')).deleted, []);
+  });
+
+  it('raise an alert if the other side has delivered a deleted one', async () => {
+    const delivered = quarantine(['standby']);
+    const deferred = quarantine(['standby']);
+    await cut();
+    for (const { id } of [delivered, deferred]) await queue('standby').act({ act: 'drop', id }, by());
+    const decided = { recipients: [{ recipient: OTTO, copies: [{ queueId: 'q', deliverTo: OTTO }] }] };
+    const trace = (spoolId: string, event: string) => ({
+      spoolId,
+      parts: { decided, sent: [{ event, queueId: 'q', recipients: [OTTO] }] },
+    });
+    const alerts = await heal([trace(delivered.spoolId, 'delivered'), trace(deferred.spoolId, 'deferred')]);
+    assert.deepEqual(
+      alerts.map(({ code, facts }) => [code, facts.ids]),
+      [['removed-but-delivered', delivered.spoolId]],
+    );
+  });
+
+  it('raise that alert also for a delivery long after the merge', async () => {
+    const { id, spoolId } = quarantine(['standby']);
+    await cut();
+    await queue('standby').act({ act: 'drop', id }, by());
+    await heal();
+    const decided = { recipients: [{ recipient: OTTO, copies: [{ queueId: 'q', deliverTo: OTTO }] }] };
+    const sent: object[] = [];
+    const mails = [{ spoolId, parts: { decided, sent } }];
+    const traces = { handleQuery: async () => ({ sources: [{ of: null, mails }] }) };
+    let nowMs = pair.voter.nowMs();
+    const deps = { ...pair.voter, queue: queue('voter'), traces, nowMs: () => nowMs };
+    const conflicts = watchOfflineConflicts(deps);
+    await conflicts.job.run(new AbortController().signal);
+    nowMs += HOUR_MS;
+    sent.push({ event: 'delivered', queueId: 'q', recipients: [OTTO] });
+    await conflicts.job.run(new AbortController().signal);
+    assert.ok(conflicts.alerts().some(({ facts }) => facts.ids === spoolId));
+  });
+
+  it('raise that alert too if it has delivered one despite an action on its domain', async (t) => {
+    await cut();
+    const actor = by();
+    const { atMs } = actor;
+    await queue('standby').recordForDomain({ act: 'remove', domain: 'partner.example' }, actor);
+    const { trace } = pair.voter.layout;
+    mkdirSync(trace, { recursive: true });
+    t.after(() => rmSync(join(trace, 'send.jsonl')));
+    const traceSend = (acceptedAtMs: number, sentAtMs: number, to: string, events: readonly string[]) => {
+      const traceId = newSpoolId('voter', 1, acceptedAtMs);
+      const record = {
+        traceId,
+        queueId: `${traceId}.0.x`,
+        atMs: sentAtMs,
+        recipients: [to],
+        nextHop: '',
+        reply: '',
+        tls: null,
+      };
+      for (const event of events)
+        appendFileSync(join(trace, 'send.jsonl'), `${JSON.stringify({ ...record, event })}\n`);
+      return traceId;
+    };
+    const missed = traceSend(atMs - 2, atMs + 1, OTTO, ['delivered']);
+    traceSend(atMs - 2, atMs - 1, OTTO, ['delivered']);
+    traceSend(atMs + 1, atMs + 2, OTTO, ['delivered']);
+    traceSend(atMs - 2, atMs + 1, 'otto@other.example', ['delivered']);
+    traceSend(atMs - 2, atMs + 1, OTTO, ['deferred']);
+    traceSend(atMs - 2, atMs + 1, OTTO, ['held', 'released', 'delivered']);
+    assert.deepEqual(
+      (await heal()).map(({ code, facts }) => [code, facts.ids]),
+      [['removed-but-delivered', missed]],
+    );
+  });
+
+  it('report a conflict if one was released here and deleted there, and the deletion stands', async () => {
+    const message = quarantine(['voter', 'standby']);
+    await cut();
+    await queue('voter').act({ act: 'drop', id: message.id }, by('vera'));
+    await queue('standby').act({ act: 'release', id: message.id }, by());
+    assert.deepEqual(conflictKinds(await heal()), ['message']);
+    const [dropped, released] = await pair.voter.ledger.readStream(`mail/${message.spoolId}`);
+    const ledger = { readStream: async () => [dropped, { ...released, node: 'standby' }] };
+    assert.deepEqual((await loadOperatorActions(ledger, message.spoolId)).deleted, [OTTO]);
+  });
+
+  it('report an operator who was disabled meanwhile', async () => {
+    await pair.real.addOperator('lars', 'auditor');
+    const message = quarantine(['standby']);
+    await cut();
+    await createOperatorsService(pair.voter).setEnabled({ id: 'lars', enabled: false }, by('cli'));
+    await queue('standby').act({ act: 'drop', id: message.id }, by('lars'));
+    assert.deepEqual(conflictKinds(await heal()), ['operator']);
+  });
+
+  it('report an API token that was revoked meanwhile', async () => {
+    const tokenId = 'tickets-1234';
+    const at = pair.voter.nowMs();
+    const run = (command) =>
+      execute(pair.voter.ledger, apiTokenDecider, apiTokenStream(tokenId), command, by('cli'));
+    const details = { tokenId, sha256: '0'.repeat(64), maker: 'cli', scope: ['queue'], organisation: null };
+    assert.equal((await run({ type: 'MakeApiToken', ...details, days: 1, at })).kind, 'done');
+    const message = quarantine(['standby']);
+    await cut();
+    await run({ type: 'RevokeApiToken', at });
+    await queue('standby').act(
+      { act: 'drop', id: message.id },
+      { ...by(), actor: tokenActor(tokenId, 'cli') },
+    );
+    assert.deepEqual(conflictKinds(await heal()), ['operator']);
+  });
+});
+
+describe('what still waits', () => {
+  it('is every other change, with the cause', async () => {
+    const recipient = 'waits@clients.example';
+    await on.pdf('voter', recipient);
+    await cut();
+    const deps = webDeps('standby');
+    await assert.rejects(pdf('standby').reset(pairOf(recipient), by()), { code: 'not-writable' });
+    await assert.rejects(
+      webmailService(deps).resetPassword({ address: recipient }, by()),
+      refusedAs('webmailReset'),
+    );
+    const password = { id: 'hanna', passwordHash: '', mustChange: false };
+    await assert.rejects(
+      createOperatorsService(deps).setPassword(password, by()),
+      refusedAs('operatorPassword'),
+    );
+    const voided = { type: 'PdfPasswordVoided', by: 'operator', at: 1 } as const;
+    const batch = [toNewEvent(pdfPairDecider, pdfPairStream(SENDER, recipient), voided, by(), 0)];
+    await assert.rejects(deps.protect.appendOperatorAction({ batch, expected: 'any' }), {
+      code: 'no-quorum',
+    });
+    await heal();
+  });
+
+  it('is showing and releasing under content protection, which is a conflict if it began meanwhile', async () => {
+    const setPolicy = (acts: 'all'[]) => {
+      const command = { type: 'SetApprovalPolicy', acts, approverCount: 2, at: 1 } as const;
+      return execute(pair.voter.ledger, approvalPolicyDecider, 'consent-policy', command, by('cli'));
+    };
+    const { version } = await on.pdf('voter', 'guarded@clients.example');
+    await cut();
+    await setPolicy(['all']);
+    await pdf('standby').show({ ...pairOf('guarded@clients.example'), number: version }, by());
+    assert.deepEqual(conflictKinds(await heal()), ['approval']);
+    await cut();
+    for (const kind of ['access-external-account', 'release-held-mail'] as const)
+      await assert.rejects(
+        withApproval(webDeps('standby'), { kind, about: {} }, by(), assert.fail),
+        refusedAs('approvalWaits'),
+      );
+    await heal();
+    await setPolicy([]);
+  });
+
+  it('is everything after the time limit, except a release that skips no rule', async () => {
+    const recipient = 'late@clients.example';
+    const { version } = await on.pdf('voter', recipient);
+    const message = quarantine(['standby']);
+    await cut();
+    pair.real.advance(LIMIT_MS);
+    const request = { ...pairOf(recipient), number: version };
+    for (const action of ['show', 'resendNotice', 'unlock'] as const)
+      await assert.rejects(pdf('standby')[action](request, by()), refusedAs('ended'));
+    for (const act of ['pastRule', 'sendBack', 'drop'] as const)
+      await assert.rejects(queue('standby').act({ act, id: message.id }, by()), refusedAs('ended'));
+    assert.ok(message.isOn('standby'));
+    assert.equal(isBeingReleased(pair.standby.layout, message.id), false);
+    await queue('standby').act({ act: 'release', id: message.id }, by());
+    assert.equal(isBeingReleased(pair.standby.layout, message.id), true);
+    assert.equal(await pair.standby.journal.read(), null);
+    await heal();
+    pair.real.advance(-LIMIT_MS); // `keys` shows a password only for a record with the real time.
+  });
+});

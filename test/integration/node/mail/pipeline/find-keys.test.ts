@@ -1,0 +1,118 @@
+/** Which keys are imported from a key server. GnuPG creates, extends and revokes them. */
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { joinParts, splitKeyParts } from '#node/formats/crypto/openpgp/key-parts.ts';
+import { findKeys, importKeyUpdates } from '#node/mail/pipeline/classify/find-keys.ts';
+import type { FoundKeys } from '#node/mail/pipeline/contracts/discovered-keys.ts';
+import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
+import { type GnupgPartner, gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
+
+const bob = 'bob@partner.example';
+let partner: GnupgPartner;
+let first: Buffer;
+let prolonged: Buffer;
+let revoked: Buffer;
+let revocation: Buffer;
+
+before(() => {
+  partner = gnupgPartner(bob);
+  const key = (): Buffer => partner.run(['--export', bob]);
+  first = key();
+  const revocations = join(partner.folder, 'openpgp-revocs.d');
+  const [certificate = ''] = readdirSync(revocations);
+  const fingerprint = certificate.replace('.rev', '');
+  partner.run(['--quick-set-expire', fingerprint, '5y']);
+  prolonged = key();
+  revocation = Buffer.from(
+    readFileSync(join(revocations, certificate), 'utf8').replace(/^.*:(?=-----BEGIN)/s, ''),
+  );
+  partner.run(['--import'], revocation);
+  revoked = key();
+});
+after(() => partner?.remove());
+
+/** What is reported to the main thread if the server has `there` and `here` is already known. */
+async function found(there: Buffer, here: Buffer | null, address = bob): Promise<FoundKeys['openPgp']> {
+  const reported: FoundKeys[] = [];
+  const answers: Record<string, (params: never) => unknown> = {
+    keySources: () => ({ sources: ['Server'], waitMs: 5000 }),
+    queryKeySource: () => ({ kind: 'success', found: { certificates: [], openPgp: [there] } }),
+    openPgpSigners: () => ({ keys: [] }),
+    partnerKey: () => here,
+    recordFoundKeys: (keys: FoundKeys) => {
+      reported.push(keys);
+      return { availableMethods: [] };
+    },
+  };
+  const ask = (async (question: string, params: never) => answers[question]!(params)) as unknown as CallMain;
+  const mail = { spoolId: 'x', messageId: null };
+  if (here)
+    await importKeyUpdates(
+      { fingerprint: fingerprintOf(), address, source: 'Server', files: [there] },
+      Date.now(),
+      ask,
+    );
+  else
+    assert.equal(
+      (await findKeys(new Map([[address, ['openpgp']]]), mail, Date.now(), ask)).mayHaveChanged,
+      true,
+    );
+  return reported.flatMap(({ openPgp }) => openPgp);
+}
+const fingerprintOf = (): string =>
+  (readdirSync(join(partner.folder, 'openpgp-revocs.d'))[0] ?? '').replace('.rev', '').toLowerCase();
+
+describe('a key on a server', () => {
+  it('is imported for the address that it names, if it is new and usable for encryption', async () => {
+    assert.deepEqual(
+      (await found(first, null)).map(({ fingerprint }) => fingerprint),
+      [fingerprintOf()],
+    );
+    assert.deepEqual(await found(revoked, null), []);
+    assert.deepEqual(await found(first, null, 'ann@partner.example'), []);
+  });
+
+  it('is imported for that address only, whatever other user IDs it has', async () => {
+    const evil = gnupgPartner('eve@evil.example');
+    try {
+      evil.run(['--quick-add-uid', 'eve@evil.example', `Bob <${bob}>`]);
+      const both = evil.run(['--export', 'eve@evil.example']);
+      const [key] = await found(both, null, 'eve@evil.example');
+      assert.deepEqual(key?.facts.addresses, ['eve@evil.example']);
+      assert.ok(!Buffer.from(key?.facts.publicKey ?? '', 'base64url').includes(bob));
+    } finally {
+      evil.remove();
+    }
+  });
+
+  it('does not replace the key in use', async () => {
+    const other = gnupgPartner(bob);
+    try {
+      assert.deepEqual(await found(other.run(['--export', bob]), first), []);
+    } finally {
+      other.remove();
+    }
+  });
+
+  it('extends or revokes the known key, and an older copy changes nothing', async () => {
+    const [later] = await found(prolonged, first);
+    assert.ok((later?.facts.expiresAt ?? 0) > Date.now() && later?.revoked === false);
+    assert.deepEqual(await found(first, prolonged), []);
+    assert.equal((await found(revoked, first))[0]?.revoked, true);
+  });
+
+  it('revokes the known key even without user IDs, or as a bare signature', async () => {
+    for (const there of [joinParts(splitKeyParts(revoked).slice(0, 1)), revocation]) {
+      const [key] = await found(there, first);
+      assert.deepEqual([key?.revoked, key?.facts.addresses], [true, [bob]]);
+    }
+  });
+
+  it('does not revoke the known key with a signature that the key did not make', async () => {
+    const forged = Buffer.from(splitKeyParts(revoked)[0]?.signatures[0] ?? []);
+    forged.writeUInt8(forged.readUInt8(forged.length - 1) ^ 1, forged.length - 1);
+    assert.deepEqual(await found(forged, first), []);
+  });
+});

@@ -1,0 +1,79 @@
+/** A message that a rule also sends to other recipients. */
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { after, before, describe, it } from 'node:test';
+import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
+import type { FactsResponse } from '#node/mail/pipeline/contracts/requests.ts';
+import type { RewrittenMail } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
+import { protectMessage } from '#node/mail/pipeline/protect/protect.ts';
+import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';
+import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
+
+const bob = 'bob@partner.example';
+const far = 'far@partner.example';
+
+let stage: SendingStage;
+const partners = new Map<string, OpensslPartner>();
+before(async () => {
+  stage = await sendingStage();
+  for (const address of [bob, far]) {
+    const partner = opensslPartner(address);
+    partners.set(address, partner);
+    await stage.importCertificate(partner.certificate);
+  }
+});
+after(async () => {
+  for (const partner of partners.values()) partner.remove();
+  await stage?.stop();
+});
+
+describe('a forwarded message', () => {
+  it('from outside is encrypted as the rule says unless all of it is encrypted', async () => {
+    const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'clear' };
+    const passes = [{ actions: [encrypt, { do: 'forward', to: [far] }] }];
+    await stage.publish({ rules: [{ name: 'x', when: { always: true }, passes }] });
+    const sent = async (entity: string): Promise<string> => {
+      const { mails } = await stage.send(`From: ${bob}\nSubject: x\n${entity}`, [alice], bob, 'outside');
+      return (mails.find((copy) => copy.to === far) ?? assert.fail()).octets.toString();
+    };
+    const whole = partners.get(bob)!.run(['cms', '-encrypt', '-aes256', 'cert.pem'], 'x').toString();
+    const partly = `Content-Type: multipart/mixed; boundary=b\n\n--b\n\nreadable text\n--b\n${whole}\n--b--\n`;
+    assert.doesNotMatch(await sent(partly), /readable text/);
+    assert.ok((await sent(whole)).includes(whole.trim().split('\n').at(-2)!.trim()));
+  });
+
+  it('waits as a whole if a key of those recipients is withdrawn during encryption', async () => {
+    const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
+    const forward = { do: 'forward', to: [far] };
+    await stage.publish({
+      rules: [{ name: 'x', when: { always: true }, passes: [{ actions: [encrypt, forward] }] }],
+    });
+    const { mails, mail } = await stage.send(`From: ${alice}\nTo: ${bob}\nSubject: x\n\nhello\n`, [bob]);
+    assert.deepEqual(
+      mails.map(({ to }) => to),
+      [bob, far],
+    );
+    const keys = (address: string, certificate: Buffer | null) => ({
+      address,
+      isInternal: false,
+      certificate,
+      capabilities: null,
+    });
+    const facts = {
+      recipients: [keys(bob, new X509Certificate(partners.get(bob)!.certificate).raw), keys(far, null)],
+    };
+    const ports = { settings: { hostname: 'gw.example' }, progressEntries: new Set() };
+    const late = await protectMessage(
+      mail as unknown as RewrittenMail,
+      facts as unknown as FactsResponse,
+      new Set(),
+      ports as unknown as PipelinePorts,
+    );
+    assert.deepEqual([late.outgoing, late.bounced], [[], []]);
+    assert.deepEqual(
+      late.quarantined.map(({ recipient }) => recipient.address),
+      [bob],
+    );
+    assert.match(late.quarantined[0]!.reason, /far@partner\.example/);
+  });
+});

@@ -1,0 +1,180 @@
+/**
+ * Notices that rules send, and the messages that never trigger one.
+ *
+ * @story
+ */
+
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { parseHeader } from '#domain/formats/mime/header.ts';
+import { buildLetterhead } from '#domain/partners/pdf/template-letterhead.ts';
+import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
+import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
+import type { FactsResponse } from '#node/mail/pipeline/contracts/requests.ts';
+import { buildRuleAlerts } from '#node/mail/pipeline/notify/rule-alerts.ts';
+import { readByPython, type ShownMail } from '#test/support/mail-reader.ts';
+import { alice, type SendingStage, sendingStage } from './sending-stage.ts';
+
+const bob = 'bob@partner.example';
+const soc = 'soc@example.org';
+const far = 'soc@partner.example';
+const rules = (...actions: object[]) => ({
+  rules: [{ name: 'told', when: { always: true }, passes: [{ actions }] }],
+});
+const mailOf = (fields = '', from = alice): string =>
+  `From: ${from}\nTo: ${bob}\nSubject: merger with Acme\n${fields}Message-ID: <1@x.example>\nMIME-Version: 1.0\n\nthe secret text\n`;
+
+let stage: SendingStage;
+before(async () => {
+  stage = await sendingStage();
+});
+after(() => stage?.stop());
+
+interface SentNotice {
+  readonly to: string;
+  readonly shown: ShownMail;
+  readonly octets: Buffer;
+}
+
+async function collectNotices(
+  mail: string,
+  to = [bob],
+  from?: string | null,
+  zone?: 'outside',
+): Promise<SentNotice[]> {
+  const { mails } = await stage.send(mail, to, from, zone);
+  const notices = mails.filter(({ kind }) => kind === 'notice');
+  return notices.map(({ octets, to }) => ({ to, octets, shown: readByPython([octets])[0]! }));
+}
+
+describe('an acknowledgement', () => {
+  it('tells the sender the result for each recipient, in one notice', async () => {
+    await stage.publish(rules({ do: 'sign' }, { do: 'acknowledge' }));
+    const [notice, ...others] = await collectNotices(mailOf(), [bob, 'carol@partner.example']);
+    assert.deepEqual(others, []);
+    assert.equal(notice?.to, alice);
+    const text = notice.shown.texts.join();
+    assert.match(text, /bob@partner\.example\s+As an ordinary, unencrypted email\. It is signed\./);
+    assert.match(text, /carol@partner\.example/);
+    assert.deepEqual(notice.shown.fields.Subject, ['Your message: merger with Acme']);
+    assert.match(notice.octets.toString('latin1'), /^Auto-Submitted: auto-replied\r$/m);
+    assert.ok(!text.includes('secret text'));
+  });
+
+  it('does not name a subject that the rule hides', async () => {
+    const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'hold', headers: 'hidden' };
+    await stage.publish(rules(encrypt, { do: 'acknowledge' }));
+    const [notice] = await collectNotices(mailOf());
+    assert.match(notice?.shown.texts.join() ?? '', /Not sent yet/);
+    assert.ok(!notice?.octets.includes('Acme'));
+  });
+
+  it('is never sent to a program, a list, a bounce or an external sender (RFC 3834 §2)', async () => {
+    await stage.publish(rules({ do: 'nothing' }, { do: 'acknowledge' }));
+    assert.equal((await collectNotices(mailOf())).length, 1);
+    for (const fields of [
+      'Auto-Submitted: auto-replied\n',
+      'List-Id: <x.example>\n',
+      'Precedence: bulk\n',
+      'X-Auto-Response-Suppress: All\n',
+    ])
+      assert.deepEqual(await collectNotices(mailOf(fields)), [], fields);
+    assert.deepEqual(await collectNotices(mailOf(), [bob], null), []);
+    assert.deepEqual(await collectNotices(mailOf('', bob), [alice], bob, 'outside'), []);
+  });
+});
+
+describe('an alert', () => {
+  it('names the rule, addresses, time and trace ID, and none of the content', async () => {
+    await stage.publish(rules({ do: 'delete' }, { do: 'alert', to: [soc, far] }));
+    const alerts = await collectNotices(mailOf());
+    assert.deepEqual(
+      alerts.map(({ to }) => to),
+      [soc, far],
+    );
+    for (const { octets, shown } of alerts) {
+      const text = shown.texts.join();
+      for (const part of [alice, bob, 'rule: told', /\d \w+ \d{4} at \d\d:\d\d \w+/, /mail-\d+/])
+        assert.match(text, typeof part === 'string' ? new RegExp(part.replaceAll('.', '\\.')) : part);
+      assert.ok(!/\bAcme\b/.test(octets.toString()) && !octets.includes('secret'));
+    }
+  });
+
+  it('about an automatic message goes only to our own users, so that two gateways do not alert each other', async () => {
+    await stage.publish(rules({ do: 'nothing' }, { do: 'alert', to: [soc, far] }));
+    for (const [fields, from] of [
+      ['Auto-Submitted: auto-generated\n', alice],
+      ['', null],
+    ] as const) {
+      const alerts = await collectNotices(mailOf(fields), [bob], from);
+      assert.deepEqual(
+        alerts.map(({ to }) => to),
+        [soc],
+      );
+    }
+  });
+
+  it('is sent once per rule, even if the message was quarantined and another rule decides later', async () => {
+    const alerting = (name: string, action: object, to: string) => ({
+      name,
+      when: { always: true },
+      passes: [{ actions: [action, { do: 'alert', to: [to] }] }],
+    });
+    await stage.publish({
+      rules: [alerting('first', { do: 'hold' }, soc), alerting('second', { do: 'nothing' }, alice)],
+    });
+    const { mail } = await stage.send(mailOf(), [bob]);
+    const notified = mail.notices.flatMap(({ ruleNotices }) => ruleNotices ?? []);
+    const alerted = async (spooled: object): Promise<string[]> =>
+      (await stage.send(mailOf(), [bob], alice, 'inside', spooled)).mail.notices.map(({ to }) => to);
+    assert.deepEqual(await alerted({ told: notified }), []);
+    assert.deepEqual(await alerted({ told: notified, pastRules: ['first'] }), [alice]);
+  });
+
+  it('reaches users of another organisation from their own mail domain', async () => {
+    const { mail } = await stage.send(mailOf(), [bob]);
+    const ask = { acknowledge: false, alertTo: [soc, far], makeKeys: [], hidesSubject: false };
+    const facts = { recipients: [], domainOwners: { 'example.org': 'daughter' } };
+    const ports = {
+      settings: { hostname: 'gw.mother.example' },
+      keys: stage.gateway.ports.keys,
+      callMain: async (request: string) =>
+        request === 'letterhead'
+          ? buildLetterhead(EMPTY_TEMPLATE, undefined, 'example.org', 'en')
+          : { kind: 'send' },
+    };
+    const alerts = await buildRuleAlerts(
+      { ...mail, plans: mail.plans.map((plan) => ({ ...plan, asks: ask })) },
+      facts as unknown as FactsResponse,
+      ports as unknown as PipelinePorts,
+    );
+    const from = alerts.map(({ chunks }) => /^From: .*$/m.exec(Buffer.concat(chunks).toString())?.[0]);
+    assert.deepEqual(from, ['From: <MAILER-DAEMON@example.org>', 'From: <MAILER-DAEMON@gw.mother.example>']);
+  });
+
+  it("is never sent about this gateway's own alert, but is about a lookalike", async () => {
+    const [own] = await collectNotices(mailOf());
+    assert.ok(own);
+    const text = own.octets.toString('latin1').replace(/\r\n/g, '\n');
+    assert.deepEqual(await collectNotices(text, [bob], null), []);
+    const [mark] = parseHeader(own.octets, 0)?.fields.filter(({ key }) => key === 'x-sealgate-notice') ?? [];
+    assert.ok(mark);
+    const faked = text.replace(/^Message-ID: .*$/m, 'Message-ID: <other@x.example>');
+    assert.equal((await collectNotices(faked, [bob], null)).length, 1);
+  });
+
+  it('for one rule is sent at most 20 times an hour, and the last one says how long the pause lasts', async () => {
+    const actions = [{ do: 'nothing' }, { do: 'alert', to: [soc] }];
+    await stage.publish({ rules: [{ name: 'flood', when: { always: true }, passes: [{ actions }] }] });
+    const texts: string[] = [];
+    for (let mail = 0; mail < 22; mail += 1)
+      texts.push(...(await collectNotices(mailOf())).map(({ shown }) => shown.texts.join()));
+    assert.equal(texts.length, 20);
+    assert.deepEqual(
+      texts.flatMap((text, at) =>
+        /Further alerts are suppressed until \d+ \w+ \d{4} at \d\d:\d\d \w+/.test(text) ? [at] : [],
+      ),
+      [19],
+    );
+  });
+});

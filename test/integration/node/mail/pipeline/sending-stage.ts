@@ -1,0 +1,270 @@
+/**
+ * Outgoing mail without a running gateway. The log, the `keys` process, the CA and every stage up to `protect` are
+ * real. Tests use real programs to check what recipients can read.
+ */
+
+import assert from 'node:assert/strict';
+import { X509Certificate as NodeCertificate } from 'node:crypto';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { concatChunks } from '#domain/formats/mime/text.ts';
+import { parseMime } from '#domain/formats/mime/tree.ts';
+import type { SpoolHeader, Zone } from '#domain/formats/smtp/envelope.ts';
+import type { ProtectedMail } from '#domain/mail/stages.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
+import { effectiveCommands } from '#domain/policy/commands/key-commands.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
+import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
+import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rules/rule-set-record.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
+import { type Delegation, delegationDecider, delegationStream } from '#domain/users/delegation.ts';
+import { userDecider, userStream } from '#domain/users/user.ts';
+import { toPartnerKeyDetails } from '#node/formats/crypto/openpgp/partner-key-facts.ts';
+import { describeKey } from '#node/formats/crypto/openpgp/public-key.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { createDirectoryCache } from '#node/mail/directory/directory-cache.ts';
+import { classify } from '#node/mail/pipeline/classify/gather-facts.ts';
+import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
+import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
+import { decryptMessage } from '#node/mail/pipeline/decrypt/decrypt.ts';
+import { offlineKeySearch } from '#node/mail/pipeline/dry-run/dry-run-lookups.ts';
+import { parseMail } from '#node/mail/pipeline/parse/parse.ts';
+import { planWithFloors } from '#node/mail/pipeline/plan/decide.ts';
+import { protectMessage } from '#node/mail/pipeline/protect/protect.ts';
+import { createRequestHandler } from '#node/mail/pipeline/requests/request-handlers.ts';
+import { rewriteGroups } from '#node/mail/pipeline/rewrite/rewrite.ts';
+import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
+import { createPdfKeysClient } from '#node/pki/keys/client.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { openMarkStore } from '#node/storage/conversations/mark-store.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import {
+  type ScratchGateway,
+  SETTINGS,
+  scratchGateway,
+  meta as scratchMeta,
+} from '#test/support/node/pki/ca/scratch-gateway.ts';
+import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
+
+export const alice = 'alice@example.org';
+
+const meta = (): ReturnType<typeof scratchMeta> => scratchMeta({ atMs: Date.now() });
+
+export interface Left {
+  /** Each outgoing message with its recipient, including keys that are sent separately. */
+  readonly mails: readonly {
+    readonly to: string;
+    readonly octets: Buffer;
+    readonly kind: 'copy' | 'notice';
+  }[];
+  readonly mail: ProtectedMail;
+}
+
+export interface SendingStage {
+  readonly gateway: ScratchGateway;
+  readonly models: ReadModels;
+  readonly ports: PipelinePorts;
+  /** Brings the read models up to date with the log. */
+  refresh(): Promise<void>;
+  publish(ruleSet: object): Promise<void>;
+  /** `mail` is the whole message; line endings may be LF. */
+  send(
+    mail: string,
+    to: readonly string[],
+    from?: string | null,
+    zone?: Zone,
+    spooled?: Partial<SpoolHeader>,
+  ): Promise<Left>;
+  /** Imports an external user's OpenPGP key as an operator. */
+  trust(publicKey: Uint8Array): Promise<void>;
+  /** Imports a PEM certificate as an operator. */
+  importCertificate(pem: Uint8Array): Promise<void>;
+  /** Starts a minute ago and lasts an hour. */
+  appointDeputy(ship: Partial<Delegation> & Pick<Delegation, 'address' | 'deputy'>): Promise<void>;
+  /** Removes the user's seat. */
+  withdraw(address: string): Promise<void>;
+  stop(): Promise<void>;
+}
+
+export async function sendingStage(): Promise<SendingStage> {
+  const gateway = await scratchGateway();
+  const { ledger, keys } = gateway.ports;
+  const models = new ReadModels();
+  const authority = createCertificateAuthority(gateway.ports, SETTINGS);
+  const refresh = async (): Promise<void> => {
+    for (const event of await gateway.events()) if (event.position > models.position) models.apply(event);
+  };
+  const publish: SendingStage['publish'] = async (ruleSet) => {
+    const read = parseRuleSet({ version: 1, ...ruleSet });
+    assert.ok('ruleSet' in read, JSON.stringify(read));
+    const at = Date.now();
+    const save = { type: 'SaveRuleSetDraft', book: read.ruleSet, at } as const;
+    await execute(ledger, ruleSetDecider, RULE_SET_STREAM, save, meta());
+    await execute(ledger, ruleSetDecider, RULE_SET_STREAM, { type: 'PublishRuleSetDraft', at }, meta());
+    await refresh();
+  };
+  await authority.ensure(meta());
+  await publish(DEFAULT_RULE_SET);
+  const nowMs = (): number => Date.now();
+  const fetch = { searchDirectory: () => assert.fail('no directory here') };
+  const answer = createRequestHandler({
+    models,
+    keys,
+    validator: createCertificateValidator(models, localValidation(nowMs), nowMs),
+    directory: createDirectoryCache({ models, fetch, keys, nowMs }),
+    settings: { hostname: 'gw.example.org' },
+    conversations: openMarkStore(gateway.layout.conversations, nowMs),
+    handleAnnouncement: () => {},
+    importOpenPgpKey: () => {},
+    areKeysStored: async () => false,
+    async provision(address, method) {
+      if (!models.users.mayHaveSeat(address)) return;
+      const user = { address, name: 'Alice', isOnDemand: true };
+      if (method === 'smime') await authority.enrol(user, meta());
+      else await provisionOpenPgpKey(gateway.ports, { ...user, language: 'en' }, meta());
+      await refresh();
+    },
+    pdfPassword: () => assert.fail('no PDF here'),
+    mailbox: () => assert.fail('no webmail here'),
+    findDeliveries: () => assert.fail('no traces here'),
+    recall: async () => 'message',
+    findRecalledRecipients: async () => [],
+    search: offlineKeySearch(models),
+    importFoundKeys: async () => {},
+    timeStamp: () => assert.fail('no time stamp here'),
+    findListenerOrganisation: () => null,
+    challenges: { isExpected: async () => false, respond: () => assert.fail('nothing is ordered here') },
+    nowMs,
+  });
+  const callMain = answer as unknown as CallMain;
+  const settings = {
+    layout: gateway.layout,
+    node: 'gateway-1',
+    hostname: 'gw.example.org',
+    isRendererEnabled: false,
+    upstreamGatewayListeners: ['scanned'],
+  };
+  const pdfKeys = createPdfKeysClient(gateway.layout);
+  const ports = { settings, callMain, keys, pdfKeys, progressEntries: new Set() } as unknown as PipelinePorts;
+  let mails = 0;
+
+  return {
+    gateway,
+    models,
+    ports,
+    refresh,
+    publish,
+    async send(text, to, from = alice, zone = 'inside', spooled = {}) {
+      mails += 1;
+      const octets = toOctets(Buffer.from(text.replace(/\r?\n/g, '\r\n'), 'latin1'));
+      const header = {
+        v: 1,
+        spoolId: `mail-${mails}`,
+        envelope: { sender: from, recipients: to.map((address) => ({ address })), dsn: {} },
+        session: { zone, listener: zone, receivedAtMs: Date.now(), tls: null },
+        ...spooled,
+      } as unknown as SpoolHeader;
+      const parsed = parseMail({ header, octets });
+      assert.ok(parsed.kind === 'continue');
+      const { published } = models.policy;
+      assert.ok(published);
+      const policy = { ruleSet: compileRuleSet(published.book) };
+      const { mail, facts } = await classify(
+        parsed.value,
+        async (question) => ({
+          facts: await callMain('facts', { ...question, cachedRuleSets: [] }),
+          policy,
+          getPolicy: () => policy,
+        }),
+        (addresses) => callMain('lookUpUsers', { addresses }),
+        undefined,
+        pdfKeys,
+      );
+      const opened = await decryptMessage(mail, facts, () => published.book, ports);
+      const planned = { ...opened, ...planWithFloors(opened, () => policy.ruleSet) };
+      const commands = new Set(Object.values(effectiveCommands(published.book.commands)).flat());
+      const { autocrypt = true, detachKeys = false, unpackWinmail } = published.book;
+      const stampPolicy = {
+        commands: () => commands,
+        autocrypt,
+        detachKeys: () => detachKeys,
+        unpackWinmail: () => unpackWinmail,
+      };
+      const stamped = await rewriteGroups(
+        planned,
+        { passwords: new Map(), mailboxes: new Map() },
+        facts,
+        stampPolicy,
+        ports,
+      );
+      const done = await protectMessage(stamped, facts, commands, ports);
+      const copies = done.outgoing.flatMap(({ recipients, chunks }) => {
+        const whole = Buffer.from(concatChunks(chunks));
+        return recipients.map(({ address }) => ({ to: address, octets: whole, kind: 'copy' as const }));
+      });
+      const notices = done.notices.map((notice) => ({
+        to: notice.to,
+        octets: Buffer.from(concatChunks(notice.chunks)),
+        kind: 'notice' as const,
+      }));
+      for (const queued of [...copies, ...notices])
+        assert.equal(parseMime(toOctets(queued.octets)).kind, 'continue');
+      return { mails: [...copies, ...notices], mail: done };
+    },
+    async trust(publicKey) {
+      const key = await describeKey(publicKey, Date.now());
+      const { fingerprint } = key;
+      const facts = toPartnerKeyDetails(key);
+      const command = {
+        type: 'ImportPartnerKey',
+        origin: 'operator',
+        fingerprint,
+        ...facts,
+        at: Date.now(),
+      } as const;
+      await execute(ledger, partnerKeyDecider, partnerKeyStream(fingerprint), command, meta());
+      await refresh();
+    },
+    async importCertificate(pem) {
+      const certificate = readCertificate(new NodeCertificate(pem).raw);
+      const facts = toCertificateDetails(certificate, null);
+      const command = {
+        type: 'ImportCertificate',
+        ...facts,
+        origin: 'operator',
+        keyKnownFor: [],
+        at: Date.now(),
+      } as const;
+      await execute(ledger, certificateDecider, certificateStream(facts.sha256), command, meta());
+      await refresh();
+    },
+    async appointDeputy(ship) {
+      const at = Date.now();
+      const time = { from: at - 60_000, until: at + 3_600_000 };
+      const command = {
+        type: 'AppointDelegate',
+        ...time,
+        keepsMail: true,
+        withPrivate: false,
+        ...ship,
+        at,
+      } as const;
+      await execute(ledger, delegationDecider, delegationStream(ship.address), command, meta());
+      await refresh();
+    },
+    async withdraw(address) {
+      const at = Date.now();
+      const enrol = { type: 'EnrolPerson', address, name: '', language: 'en', at } as const;
+      await execute(ledger, userDecider, userStream(address), enrol, meta());
+      await execute(ledger, userDecider, userStream(address), { type: 'RemoveUser', at }, meta());
+      await refresh();
+    },
+    stop() {
+      pdfKeys.close();
+      return gateway.stop();
+    },
+  };
+}

@@ -1,0 +1,305 @@
+/**
+ * Messages that wait for a PDF password, with a fake clock: reminders, invitation expiry, the messenger, and the log
+ * becoming writable again (docs/reference/pdfmail.md).
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { createPublicKey, type KeyObject, verify } from 'node:crypto';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
+import { dirname, join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import pino from 'pino';
+import { LogError, type LogStatus } from '#consensus/event-log.ts';
+import { DEFAULT_PDF_POLICY, type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
+import { NO_PDF_COMMANDS } from '#domain/partners/pdf/subject-commands.ts';
+import type { PdfPasswordRequest } from '#node/mail/pipeline/contracts/requests.ts';
+import { type Outbox, openOutbox } from '#node/mail/protect/outbox/outbox.ts';
+import {
+  createPdfPasswordHandler,
+  type PdfPasswordPorts,
+} from '#node/mail/protect/partners/pdf/pdf-passwords.ts';
+import { createPdfReminderSender } from '#node/mail/protect/partners/pdf/pdf-reminders.ts';
+import type { PdfWaitPorts } from '#node/mail/protect/partners/pdf/pending-passwords.ts';
+import { createPdfKeysClient } from '#node/pki/keys/client.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { parseAllowedRanges } from '#node/platform/fetch/address-guard.ts';
+import { guardedPost } from '#node/platform/fetch/guarded-request.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
+import {
+  exportRawPublicKey,
+  importBoxPrivateKey,
+  newBoxKey,
+  openWithPrivateKey,
+} from '#node/storage/spool/sealed-box.ts';
+import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { until } from '#test/support/gateway/until.ts';
+import { AT, meta, type ScratchGateway, scratchGateway } from '#test/support/node/pki/ca/scratch-gateway.ts';
+
+const DAY = 86_400_000;
+const alice = 'alice@example.org';
+
+let gateway: ScratchGateway;
+let pdfKeys: ReturnType<typeof createPdfKeysClient>;
+let queueKey: KeyObject;
+const models = new ReadModels();
+let nowMs = AT;
+let cutOff = false;
+let fed = 0n;
+let outbox: Outbox;
+let facts = 0;
+let ports: PdfPasswordPorts & Pick<PdfWaitPorts, 'layout' | 'hostname' | 'signSystemMail'>;
+
+/** The messenger records its requests and responds as configured. */
+let messenger: Server;
+let messengerUrl = '';
+let messengerStatus = 200;
+const orders: { headers: IncomingHttpHeaders; body: Buffer }[] = [];
+
+async function feed(): Promise<void> {
+  const all = await gateway.events();
+  for (const event of all.slice(Number(fed))) {
+    models.apply(event);
+    fed = event.position;
+  }
+}
+
+before(async () => {
+  gateway = await scratchGateway();
+  pdfKeys = createPdfKeysClient(gateway.layout);
+  messenger = createServer((request, response) => {
+    const pieces: Buffer[] = [];
+    request.on('data', (piece: Buffer) => pieces.push(piece));
+    request.on('end', () => {
+      orders.push({ headers: request.headers, body: Buffer.concat(pieces) });
+      response.writeHead(messengerStatus).end();
+    });
+  });
+  await new Promise<void>((resolve) => messenger.listen(0, '127.0.0.1', resolve));
+  messengerUrl = `http://127.0.0.1:${(messenger.address() as { port: number }).port}/orders`;
+  queueKey = importBoxPrivateKey(newBoxKey().privateKey);
+  mkdirSync(dirname(gateway.layout.queuePublicKey), { recursive: true });
+  writeFileSync(gateway.layout.queuePublicKey, exportRawPublicKey(queueKey));
+  const { ledger, keys } = gateway.ports;
+  const also = parseAllowedRanges(['127.0.0.0/8']);
+  ports = {
+    models,
+    feed: { waitForPosition: feed },
+    ledger: {
+      readStream: ledger.readStream,
+      append: async (...given) => {
+        if (cutOff) throw new LogError('no-quorum', 'cut off');
+        return ledger.append(...given);
+      },
+      head: async () => ({ position: fed, hash: new Uint8Array(32), generation: 1 }),
+    },
+    keys,
+    pdfKeys,
+    fetch: { post: (request) => guardedPost(request, also) },
+    outbox: { record: (fact) => outbox.record(fact), has: (id) => outbox.has(id) },
+    node: 'gateway-1',
+    nowMs: () => nowMs,
+    log: pino({ level: 'silent' }),
+    layout: gateway.layout,
+    hostname: 'gateway.example.org',
+    settings: settingsSchema.parse({}),
+    signSystemMail: async (copy) => copy,
+  };
+  mkdirSync(dirname(gateway.layout.spoolOutbox), { recursive: true });
+  outbox = openOutbox({
+    layout: gateway.layout,
+    ledger: { ...ports.ledger, status: async () => ({ writable: !cutOff }) as LogStatus },
+    onSizeChange: (count) => {
+      facts = count;
+    },
+    log: ports.log,
+  });
+  await feed();
+});
+after(async () => {
+  await outbox.stop();
+  pdfKeys.close();
+  await new Promise((resolve) => messenger.close(resolve));
+  await gateway.stop();
+});
+
+async function setPolicy(change: Partial<PdfPolicy>): Promise<void> {
+  const policy = { ...DEFAULT_PDF_POLICY, ...change };
+  const command = { value: policy, at: nowMs };
+  await execute(
+    gateway.ports.ledger,
+    pdfPolicySetting,
+    pdfPolicySetting.stream,
+    command,
+    meta({ atMs: nowMs }),
+  );
+  await feed();
+}
+
+let mails = 0;
+function question(recipient: string): PdfPasswordRequest {
+  mails += 1;
+  const spoolId = `gateway-1.1.MAIL${mails}`;
+  const base = {
+    sender: alice,
+    recipient,
+    pairSender: null,
+    receivedAtMs: nowMs,
+    messageId: '',
+    subject: '',
+    addresses: { replyTo: [], others: [] },
+    signIn: [],
+  };
+  return { ...base, spoolId, commands: NO_PDF_COMMANDS };
+}
+
+/** The messages queued since the last call, as text, by recipient. */
+async function queued(): Promise<{ header: QueueHeader; text: string }[]> {
+  const found: { header: QueueHeader; text: string }[] = [];
+  for (const name of readdirSync(gateway.layout.queueReady).sort()) {
+    const file = await openSealedFile<QueueHeader>(join(gateway.layout.queueReady, name), async (box) =>
+      openWithPrivateKey(queueKey, box),
+    );
+    const text = Buffer.concat([...file.octets.chunks()].map((c) => Buffer.from(c))).toString('latin1');
+    found.push({ header: file.header, text });
+    file.close();
+  }
+  return found;
+}
+
+describe('an open invitation', () => {
+  const bob = 'bob@partner.example';
+  it('is repeated once on each reminder day, whichever gateway polls', async () => {
+    await setPolicy({ selfRegistration: true, portalUrl: 'https://portal.example.org' });
+    const answer = await createPdfPasswordHandler(ports)(question(bob));
+    assert.ok(answer.kind === 'deferred' && answer.reason === 'registration');
+    assert.match(answer.invitationLink ?? '', /^https:\/\/portal\.example\.org\/register\//);
+    const second = await createPdfPasswordHandler(ports)(question(bob));
+    assert.ok(second.kind === 'deferred' && second.invitationLink === null, 'one invitation for all');
+    const other = createPdfReminderSender({ ...ports, node: 'gateway-2' });
+    const mailings = createPdfReminderSender(ports);
+    mkdirSync(gateway.layout.queueReady, { recursive: true });
+    for (const day of [1, 3.1, 4, 10.1, 11]) {
+      nowMs = AT + day * DAY;
+      await Promise.all([mailings(), other()]);
+    }
+    const reminders = await queued();
+    assert.equal(reminders.length, 2);
+    for (const { header, text } of reminders) {
+      assert.equal(header.envelope.sender, alice);
+      assert.deepEqual(header.envelope.recipients, [{ address: bob }]);
+      assert.match(text, /Reminder/);
+    }
+  });
+  it('expires on time', async () => {
+    nowMs = AT + 14.1 * DAY;
+    await createPdfReminderSender(ports)();
+    assert.equal(models.pdf.getInvitation(alice, bob).status, 'expired');
+    await setPolicy({});
+  });
+});
+
+describe('a password that is delivered by the messenger', () => {
+  it('waits until the messenger has accepted it, and the request is signed', async () => {
+    await setPolicy({ delivery: 'messenger', messengerUrl });
+    messengerStatus = 503;
+    const ask = question('carol@partner.example');
+    const first = await createPdfPasswordHandler(ports)(ask);
+    assert.ok(first.kind === 'deferred' && first.reason === 'messenger');
+    messengerStatus = 204;
+    const second = await createPdfPasswordHandler(ports)(ask);
+    assert.ok(second.kind === 'ready' && second.isNew && second.delivery === 'messenger');
+    assert.equal(orders.length, 2);
+    const [refused, taken] = orders;
+    if (!refused || !taken) return assert.fail();
+    assert.equal(
+      taken.headers['sealgate-order'],
+      refused.headers['sealgate-order'],
+      'a repeated order is known',
+    );
+    const { publicKey } = await gateway.ports.keys.signMessengerRequest({ data: new Uint8Array(0) });
+    const key = createPublicKey({
+      key: { kty: 'OKP', crv: 'Ed25519', x: Buffer.from(publicKey).toString('base64url') },
+      format: 'jwk',
+    });
+    const signed = Buffer.concat([
+      Buffer.from(`${taken.headers['sealgate-timestamp']}.${taken.headers['sealgate-order']}.`),
+      taken.body,
+    ]);
+    const signature = Buffer.from(String(taken.headers['sealgate-signature']), 'base64url');
+    assert.ok(verify(null, signed, key, signature));
+    const body = JSON.parse(taken.body.toString('utf8')) as Record<string, string>;
+    const { stream, version } = second;
+    assert.equal(body.password, await pdfKeys.pdfPassword({ stream, version }));
+    assert.equal(body.recipient, 'carol@partner.example');
+    const third = await createPdfPasswordHandler(ports)(question('carol@partner.example'));
+    assert.equal(third.kind, 'ready');
+    assert.equal(orders.length, 2, 'ordered once');
+    await setPolicy({});
+  });
+});
+
+describe('a password that the messenger accepts while there is no quorum', () => {
+  it('lets its PDF go out, is requested once, and the handover is recorded later', async () => {
+    await setPolicy({ delivery: 'messenger', messengerUrl });
+    const before = orders.length;
+    messengerStatus = 503;
+    const ask = question('greta@partner.example');
+    const first = await createPdfPasswordHandler(ports)(ask);
+    assert.ok(first.kind === 'deferred' && first.reason === 'messenger', 'made, and not taken yet');
+    cutOff = true;
+    messengerStatus = 204;
+    const second = await createPdfPasswordHandler(ports)(ask);
+    assert.equal(second.kind, 'ready');
+    assert.equal((await createPdfPasswordHandler(ports)(question('greta@partner.example'))).kind, 'ready');
+    assert.equal(orders.length, before + 2, 'refused once, taken once');
+    assert.equal(facts, 1);
+    const handedOver = (): boolean =>
+      models.pdf.getPair(alice, 'greta@partner.example').passwords.every((p) => p.handedOver);
+    assert.equal(handedOver(), false);
+    cutOff = false;
+    await until(
+      async () => {
+        await feed();
+        return handedOver() && facts === 0;
+      },
+      60_000,
+      () => `${facts} facts`,
+    );
+    const handovers = (await gateway.kinds()).filter((kind) => kind === 'PdfPasswordHandedOver');
+    assert.equal(handovers.length, 2, 'this one, and the one of the test before');
+    await setPolicy({});
+  });
+});
+
+describe('without a quorum', () => {
+  it('the first PDF waits, and a known pair continues', async () => {
+    const known = await createPdfPasswordHandler(ports)(question('dora@partner.example'));
+    assert.equal(known.kind, 'ready');
+    cutOff = true;
+    const again = await createPdfPasswordHandler(ports)(question('dora@partner.example'));
+    assert.ok(again.kind === 'ready' && !again.isNew);
+    const fresh = await createPdfPasswordHandler(ports)(question('erik@partner.example'));
+    assert.ok(fresh.kind === 'deferred' && fresh.reason === 'quorum');
+    cutOff = false;
+    const later = await createPdfPasswordHandler(ports)(question('erik@partner.example'));
+    assert.ok(later.kind === 'ready' && later.isNew);
+  });
+});
+
+describe('two gateways', () => {
+  it('that send to the same new recipient at the same time create one password', async () => {
+    const asked = await Promise.all(
+      [1, 2, 3].map((n) =>
+        createPdfPasswordHandler({ ...ports, node: `gateway-${n}` })(question('fritz@partner.example')),
+      ),
+    );
+    const ready = asked.filter((a) => a.kind === 'ready');
+    assert.equal(ready.length, 3);
+    assert.deepEqual(new Set(ready.map((a) => a.version)), new Set([1]));
+    assert.equal(ready.filter((a) => a.isNew).length, 1, 'one sender is told');
+  });
+});

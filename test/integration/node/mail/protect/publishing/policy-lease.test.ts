@@ -1,0 +1,70 @@
+/**
+ * A gateway that may be behind the others must not reject a recipient permanently.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
+import type { LogStatus } from '#consensus/event-log.ts';
+import { servePolicyLease } from '#node/mail/protect/publishing/policy-lease.ts';
+import { readValue } from '#node/platform/ipc/value-socket.ts';
+import { createProcessLog } from '#node/platform/runtime/log.ts';
+import { until } from '#test/support/gateway/until.ts';
+
+process.env.SEALGATE_LOG_LEVEL = 'silent';
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-policy-until-'));
+const path = join(folder, 'until');
+const layout = { policyLeaseFile: path, policyLeaseSocket: join(folder, 'until.sock') };
+after(() => rmSync(folder, { recursive: true }));
+
+const MEMBER: LogStatus = {
+  mode: 'voter',
+  generation: 1,
+  localHead: 7n,
+  quorumHead: 7n,
+  writable: true,
+  reason: '',
+  writeBlocker: null,
+  notice: '',
+  damagedAt: null,
+};
+
+async function grantsLease(status: LogStatus, position: bigint): Promise<boolean> {
+  let asked = 0;
+  const ask = async (): Promise<LogStatus> => {
+    asked += 1;
+    return status;
+  };
+  const stop = await servePolicyLease(layout, { position }, ask, async () => {}, createProcessLog('test'));
+  await until(
+    () => asked > 1,
+    20_000,
+    () => 'no second look',
+  );
+  const isGranted = Number(await readValue(layout.policyLeaseSocket)) > Date.now();
+  await stop();
+  return isGranted;
+}
+
+describe('a gateway in a cluster', () => {
+  it('may reject permanently while it has all the events of the quorum', async () => {
+    assert.equal(await grantsLease(MEMBER, 7n), true);
+    assert.equal(await readValue(layout.policyLeaseSocket), null, 'after its end it may not');
+  });
+
+  it('may not while it lacks events, or cannot find out whether it does', async () => {
+    rmSync(path); // As after a join or an upgrade: `receive` would take that for a standalone gateway.
+    assert.equal(await grantsLease(MEMBER, 6n), false);
+    assert.equal(readFileSync(path, 'utf8'), '0');
+    assert.equal(await grantsLease({ ...MEMBER, quorumHead: null }, 7n), false);
+    assert.equal(await grantsLease({ ...MEMBER, writable: false, writeBlocker: 'no-quorum' }, 7n), false);
+  });
+
+  it('leaves no lease on a standalone gateway', async () => {
+    await grantsLease({ ...MEMBER, mode: 'single', quorumHead: null }, 7n);
+    assert.equal(existsSync(path), false);
+  });
+});

@@ -1,0 +1,25 @@
+/** A message that a cloud would reject as too large is not encrypted first. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { CopyGroup } from '#domain/mail/copy-groups.ts';
+import type { MessageVersion } from '#domain/mail/stages.ts';
+import type { Protector } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
+import { withCloudSizeLimit } from '#node/mail/pipeline/protect/protect.ts';
+
+const MEGABYTE = 1024 * 1024;
+const done = { chunks: [], sevenBit: true };
+const protector: Protector = async () => done;
+const mailOf = (megabytes: number) => ({ octets: { sizeBytes: megabytes * MEGABYTE } }) as MessageVersion;
+const group = {
+  recipients: [{ address: 'bob@partner.example' }],
+  copy: { protection: { encrypt: 'smime' } },
+} as unknown as CopyGroup;
+
+it("the size limit for a message routed through a cloud is a third below the cloud's own", async () => {
+  const bounded = withCloudSizeLimit(protector, { in: {}, out: 'contoso' });
+  assert.equal(await bounded(mailOf(80), group, []), done);
+  const refused = await bounded(mailOf(83), group, []);
+  assert.equal('failure' in refused && refused.failure, 'message-too-large');
+  const direct = withCloudSizeLimit(protector, { in: { 'alice@contoso.example': 'contoso' }, out: null });
+  assert.equal(await direct(mailOf(83), group, []), done);
+});

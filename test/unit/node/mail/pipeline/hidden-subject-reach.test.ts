@@ -1,0 +1,60 @@
+/** Whose later messages a hidden subject applies to, and what their senders are told. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { describeHiddenSubject } from '#node/mail/pipeline/rewrite/hidden-subject.ts';
+import {
+  ALICE,
+  CheckedPipeline,
+  type Scenario,
+  SUBJECT,
+} from '#test/support/node/mail/pipeline/checked-pipeline.ts';
+
+const BOB = 'bob@partner.example';
+
+async function describeFor(scenario: Partial<Scenario>, otherwise = 'back-to-sender') {
+  using pipeline = new CheckedPipeline();
+  const passes = [{ actions: [{ do: 'encrypt', methods: ['smime', 'pdf'], otherwise, headers: 'hidden' }] }];
+  const { mail, context } = await pipeline.decide({ to: [BOB], passes, ...scenario });
+  return describeHiddenSubject(mail, context);
+}
+
+it('applies to everyone if the rule would have hidden it from any recipient', async () => {
+  assert.equal((await describeFor({ when: { sender: ALICE } }))?.reach, 'everyone');
+  const byKeyword = { all: [{ recipient: BOB }, { subjectContains: 'biopsy' }] };
+  assert.equal((await describeFor({ when: byKeyword }))?.reach, 'everyone');
+});
+
+it('applies only to the recipients of a rule for certain recipients', async () => {
+  const hidden = await describeFor({ when: { recipient: '*@partner.example' } });
+  assert.deepEqual([hidden?.reach, hidden?.recipients], ['recipients', [BOB]]);
+});
+
+it('does not count if the rule would also have sent it unencrypted', async () => {
+  assert.equal(await describeFor({}, 'clear'), undefined);
+});
+
+it('comes from the same message in each part of a split one, unless the subject differs', async () => {
+  const originOf = async (to: string, subject: string, id = '<1@example.org>') =>
+    (await describeFor({ to: [to], text: `From: ${ALICE}\nMessage-ID: ${id}\nSubject: ${subject}\n\n` }))
+      ?.origin;
+  const first = await originOf(BOB, SUBJECT);
+  assert.equal(await originOf('eve@partner.example', SUBJECT), first);
+  assert.notEqual(await originOf(BOB, `Re: ${SUBJECT}`), first);
+  assert.notEqual(await originOf(BOB, SUBJECT, '<2@example.org>'), first);
+});
+
+it('is named as the cause in the bounce of a later message', async () => {
+  using pipeline = new CheckedPipeline();
+  const passes = [{ actions: [{ do: 'nothing' }] }];
+  const decided = await pipeline.decide({
+    to: ['eve@partner.example'],
+    passes,
+    facts: { repeatsHiddenSubject: true },
+  });
+  const { queued } = await pipeline.enqueue(await pipeline.protect(decided));
+  assert.deepEqual(
+    queued.map(({ to }) => to),
+    [[ALICE]],
+  );
+  assert.match(queued[0].text.replace(/\s+/g, ' '), /subject of an earlier confidential message/);
+});

@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { awaitLogHead } from '#node/mail/pipeline/requests/await-log-head.ts';
+
+const accepted = (position: number) => ({ position: String(position), hash: '0'.repeat(16) });
+
+function portsWith(head: () => Promise<{ position: bigint }>) {
+  const awaited: bigint[] = [];
+  const applied = Promise.withResolvers<void>();
+  const waitForPosition = (position: bigint) => {
+    awaited.push(position);
+    return applied.promise;
+  };
+  return {
+    ports: { models: { position: 7n }, ledger: { head }, feed: { waitForPosition } },
+    awaited,
+    applied,
+  };
+}
+
+describe('a message that was accepted after a change', () => {
+  it('waits until the read models have everything in the local log', async () => {
+    const { ports, awaited, applied } = portsWith(async () => ({ position: 8n }));
+    let isDone = false;
+    const waiting = awaitLogHead(ports, accepted(500)).then(() => {
+      isDone = true;
+    });
+    await setImmediate();
+    assert.deepEqual([isDone, awaited], [false, [8n]]);
+    applied.resolve();
+    await waiting;
+  });
+
+  it('costs no call once they have that change', async () => {
+    const { ports, awaited } = portsWith(async () => ({ position: 9n }));
+    await awaitLogHead(ports, accepted(7));
+    assert.deepEqual(awaited, []);
+  });
+
+  it('proceeds if the log is unavailable', async () => {
+    const { ports } = portsWith(() => Promise.reject(new Error('not running')));
+    await assert.doesNotReject(awaitLogHead(ports, accepted(8)));
+  });
+});

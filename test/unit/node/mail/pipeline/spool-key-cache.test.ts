@@ -1,0 +1,110 @@
+/** The keys of spooled messages: one call unseals all that were sealed in the same second, and a modified box is rejected. */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { describe, it } from 'node:test';
+import { createSpoolKeyCache } from '#node/mail/pipeline/spool-key-cache.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import { FIRST_KEY_VERSION, SealingKeys } from '#node/pki/keys/process/cluster-secrets.ts';
+import {
+  deriveBoxSecret,
+  importBoxPrivateKey,
+  newBoxKey,
+  openWithPrivateKey,
+  openWithSecret,
+  sealToPublicKey,
+} from '#node/storage/spool/sealed-box.ts';
+import { until } from '#test/support/gateway/until.ts';
+
+const pair = newBoxKey();
+const privateKey = importBoxPrivateKey(pair.privateKey);
+
+function asked(keptMs?: number) {
+  let questions = 0;
+  const open = createSpoolKeyCache(
+    {
+      async sealedKeySecret({ box }) {
+        questions += 1;
+        const { shared, recipient } = deriveBoxSecret(privateKey, box);
+        return { shared: Uint8Array.from(shared), recipient };
+      },
+    },
+    keptMs,
+  );
+  return { open, questions: () => questions };
+}
+
+describe('the keys of spooled messages', () => {
+  it('are unsealed with one call for all that were sealed together', async () => {
+    const { open, questions } = asked();
+    const keys = Array.from({ length: 20 }, () => randomBytes(32));
+    const boxes = keys.map((key) => sealToPublicKey(pair.publicKey, key));
+    assert.deepEqual(await Promise.all(boxes.map(open)), keys);
+    assert.equal(questions(), 1);
+  });
+
+  it('stay sealed if the box was modified or is for another recipient', async () => {
+    const { open } = asked();
+    const box = sealToPublicKey(pair.publicKey, randomBytes(32));
+    await open(box);
+    const changed = Buffer.from(box);
+    changed[60] = (changed[60] as number) ^ 1;
+    await assert.rejects(open(changed));
+    await assert.rejects(open(sealToPublicKey(newBoxKey().publicKey, randomBytes(32))));
+    await assert.rejects(open(box.subarray(0, 20)));
+  });
+
+  it('are not affected by a damaged message that was sealed with them', async () => {
+    const open = createSpoolKeyCache({
+      async sealedKeySecret({ box }) {
+        try {
+          openWithPrivateKey(privateKey, box);
+        } catch {
+          throw new KeysError('malformed', 'not sealed to this cluster');
+        }
+        const { shared, recipient } = deriveBoxSecret(privateKey, box);
+        return { shared: Uint8Array.from(shared), recipient };
+      },
+    });
+    const key = randomBytes(32);
+    const [first, second, whole] = [1, 2, 3].map(() => sealToPublicKey(pair.publicKey, key)) as [
+      Buffer,
+      Buffer,
+      Buffer,
+    ];
+    for (const box of [first, second]) box[60] = (box[60] as number) ^ 1;
+    const ends = await Promise.allSettled([first, second, whole, whole].map(open));
+    assert.deepEqual(
+      ends.map(({ status }) => status),
+      ['rejected', 'rejected', 'fulfilled', 'fulfilled'],
+    );
+  });
+
+  it('are correct for each of many concurrent requests', async () => {
+    const vault = { listVersions: async () => [], find: async () => Buffer.from(pair.privateKey) };
+    const keys = new SealingKeys(vault as never, 'spool');
+    await keys.refresh(FIRST_KEY_VERSION);
+    const other = newBoxKey().publicKey;
+    const boxes = Array.from({ length: 80 }, (_, n) => {
+      sealToPublicKey(other, Buffer.alloc(1)); // The next one starts a new key agreement.
+      return sealToPublicKey(pair.publicKey, Buffer.from([n]));
+    });
+    const secrets = await Promise.all(boxes.map((box) => keys.deriveBoxSecret(box)));
+    assert.deepEqual(
+      boxes.map((box, n) => openWithSecret(secrets[n]!, box)[0]),
+      boxes.map((_, n) => n),
+    );
+  });
+
+  it('are requested again after the cached result is evicted', async () => {
+    const { open, questions } = asked(1);
+    const key = randomBytes(32);
+    const box = sealToPublicKey(pair.publicKey, key);
+    assert.deepEqual(await open(box), key);
+    await until(
+      async () => (await open(box)).length === 32 && questions() > 1,
+      5000,
+      () => 'never asked again',
+    );
+    assert.deepEqual(await open(box), key);
+  });
+});

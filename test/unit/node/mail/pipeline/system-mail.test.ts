@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { toOctets } from '#domain/formats/mime/octets.ts';
+import { onHoldMarker } from '#node/cluster/shadow/protocol/progress.ts';
+import {
+  listUnsentSystemMail,
+  packSystemMail,
+  systemMailId,
+} from '#node/mail/pipeline/handover/system-mail.ts';
+import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
+import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
+
+const PATIENT = 'pat@client.example';
+const header = (queueId: string, kind: string) =>
+  ({ queueId, kind, traceId: 'message', envelope: { recipients: [{ address: PATIENT }] } }) as QueueHeader;
+
+/** A record for each of two webmail servers, followed by one invitation. */
+function invitation(attempt: number) {
+  const then = [{ header: header('invitation', 'mail'), mail: btoa('Welcome') }];
+  return ['first', 'second'].map((server) => ({
+    header: { ...header(`${server}-${attempt}`, 'notice'), then },
+    chunks: [Buffer.from(server)],
+  }));
+}
+
+const spoolId = `gw-1.1.${systemMailId(invitation(1))}`;
+const file = packSystemMail(spoolId, invitation(1), 0);
+const [firstId, secondId] = file.entries.map((entry) => entry.header.queueId) as [string, string];
+const invitationId = file.entries[0]!.header.then![0]!.header.queueId;
+
+const remaining = (left: string[], bounced: string[] = []) =>
+  listUnsentSystemMail(
+    { header: file.header, octets: toOctets(file.content) },
+    { recipients: new Set(), waiting: [], sentIds: new Set(left), bounced: new Set(bounced) },
+    1000,
+  );
+const unsent = (left: string[]) => remaining(left).entries;
+const unsentIds = (left: string[]) => unsent(left).map((entry) => entry.header.queueId);
+
+it('names all entries after the spool file, and a repeated invitation alike', () => {
+  assert.deepEqual([firstId, secondId, invitationId].map(extractSpoolId), [spoolId, spoolId, spoolId]);
+  assert.equal(systemMailId(invitation(2)), systemMailId(invitation(1)));
+  assert.equal(file.entries[0]!.header.traceId, 'message');
+});
+
+it('queues exactly what has not left', () => {
+  assert.equal(JSON.stringify(unsent([])), JSON.stringify(file.entries));
+  assert.deepEqual(unsentIds([firstId]), [invitationId, secondId]);
+  assert.deepEqual(unsentIds([firstId, secondId]), [invitationId]);
+  assert.equal(unsent([firstId, secondId])[0]!.header.createdAtMs, 1000);
+  assert.equal(unsent([firstId, invitationId])[0]!.header.then, undefined);
+  assert.deepEqual(unsentIds([firstId, secondId, invitationId]), []);
+});
+
+it('respects what an operator has done to the invitation', () => {
+  const { entries, toBounce } = remaining([firstId, secondId], [PATIENT]);
+  assert.deepEqual([entries[0]!.header.onHold, toBounce], [true, [invitationId]]);
+  assert.equal(unsent([firstId, secondId, onHoldMarker([PATIENT])])[0]!.header.onHold, true);
+});
+
+it('keeps the hold on the record for one server', () => {
+  const holds = unsent([onHoldMarker([secondId])]).map((entry) => entry.header.onHold);
+  assert.deepEqual(holds, [undefined, true]);
+});

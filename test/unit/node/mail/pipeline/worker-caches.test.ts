@@ -1,0 +1,76 @@
+/** What a worker caches: signer validation results and partners' announcements. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
+import { announceSigner } from '#node/mail/pipeline/decrypt/report-signer.ts';
+import { validateSigner } from '#node/mail/pipeline/decrypt/signer-validation.ts';
+import type { SignerResult } from '#node/pki/validation/port.ts';
+
+const IDENTITY = { name: 'Bob', addresses: [], fingerprint: 'ab', issuer: 'CA', claimedAtMs: null };
+
+function counting(answers: (SignerResult | null)[]): { ask: CallMain; count: () => number } {
+  let count = 0;
+  const ask = (async () => answers[Math.min(count++, answers.length - 1)]) as unknown as CallMain;
+  return { ask, count: () => count };
+}
+
+const question = (certificate: string, atMs = 1000) => ({
+  certificate: Buffer.from(certificate),
+  extraCertificates: [Buffer.from('issuer')],
+  atMs,
+});
+
+test('a validation result is valid only for the log position at which it was computed', async () => {
+  const { ask, count } = counting([
+    { problem: null, identity: IDENTITY },
+    { problem: 'revoked', identity: IDENTITY },
+  ]);
+  const verdict = async (position: string | null) =>
+    (await validateSigner(ask, question('one'), position)).problem;
+  assert.equal(await verdict('17'), null);
+  assert.equal(await verdict('17'), null);
+  assert.equal(count(), 1);
+  assert.equal(await verdict('18'), 'revoked'); // After the next event in the log, it is computed again.
+  assert.equal(await verdict(null), 'revoked');
+  assert.equal(await verdict(null), 'revoked');
+  assert.equal(count(), 4);
+});
+
+test('a different certificate, different supporting material or a different time is a cache miss', async () => {
+  const { ask, count } = counting([{ problem: null, identity: IDENTITY }]);
+  await validateSigner(ask, question('two'), '20');
+  await validateSigner(ask, question('three'), '20');
+  await validateSigner(ask, { ...question('two'), extraCertificates: [] }, '20');
+  // The same bytes, split at a different place.
+  await validateSigner(ask, { ...question('twois'), extraCertificates: [Buffer.from('suer')] }, '20');
+  await validateSigner(ask, question('two', 3_600_000), '20');
+  assert.equal(count(), 5);
+});
+
+test('an announcement is reported again only if it contains something new', async () => {
+  const { ask, count } = counting([null]);
+  const announced = {
+    address: 'bob@partner.example',
+    capabilities: [{ oid: '2.16.840.1.101.3.4.1.46', parameters: null }],
+    certificate: 'ab',
+    signedAtMs: 1,
+    replyCertificate: null,
+    messageRef: { spoolId: 'a', messageId: null },
+  };
+  await announceSigner(ask, announced);
+  await announceSigner(ask, { ...announced, signedAtMs: 2 });
+  assert.equal(count(), 1);
+  await announceSigner(ask, { ...announced, certificate: 'cd' });
+  await announceSigner(ask, { ...announced, certificate: 'cd', capabilities: [] });
+  await announceSigner(ask, { ...announced, address: 'eve@partner.example' });
+  assert.equal(count(), 4);
+  // A different encryption certificate is new; another message with the same one is not.
+  const eve = {
+    ...announced,
+    address: 'eve@partner.example',
+    replyCertificate: { certificate: Buffer.from('encryption'), others: [] },
+  };
+  await announceSigner(ask, eve);
+  await announceSigner(ask, { ...eve, messageRef: { spoolId: 'b', messageId: null } });
+  assert.equal(count(), 5);
+});

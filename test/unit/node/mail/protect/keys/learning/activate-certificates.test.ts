@@ -1,0 +1,197 @@
+/** A signer's certificate from an untrusted CA has no effect until that CA is trusted, whatever strangers send meanwhile. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, it } from 'node:test';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { createCertificateActivation } from '#node/mail/protect/keys/learning/activate-certificates.ts';
+import type { Fact } from '#node/mail/protect/outbox/outbox.ts';
+import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import {
+  INACTIVE_MAX,
+  InactiveCertificates,
+  PER_CHAIN_MAX,
+} from '#node/pki/validation/inactive-certificates.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import {
+  DAY,
+  makeCertificate,
+  reencoded,
+  root,
+  userCertificate,
+} from '#test/support/node/formats/crypto/x509/build-certificate.ts';
+import { localValidation } from '#test/support/node/pki/revocation/local-validation.ts';
+import { recorded } from '#test/support/projections/history.ts';
+
+const at = Date.now();
+const address = 'bob@partner.example';
+const years = { notBefore: at - 900 * DAY, notAfter: at + 900 * DAY };
+const top = root({ name: 'Root', ...years });
+const issuing = makeCertificate({ name: 'Issuing', ca: true, issuer: top, ...years });
+const forger = root({ name: 'Issuing', ...years });
+const leaf = (issuer: typeof top, notBefore = years.notBefore) =>
+  userCertificate(issuer, {
+    mail: [address],
+    usage: ['digitalSignature', 'keyAgreement'],
+    ...years,
+    notBefore,
+  });
+const bob = leaf(issuing);
+
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-inactive-'));
+after(() => rmSync(folder, { recursive: true, force: true }));
+let files = 0;
+const newLayout = () => ({
+  inactiveCertificates: join(folder, `${++files}.json`),
+  historyCopies: join(folder, `${files}-history`),
+});
+
+function gateway(layout = newLayout()) {
+  const models = new ReadModels();
+  const state = { nowMs: at, isWritable: true, imported: [] as string[], learnt: [] as string[] };
+  const nowMs = (): number => state.nowMs;
+  const record = async ({ command }: Fact) => {
+    if (state.isWritable && 'sha256' in command) state.imported.push(command.sha256);
+    return state.isWritable ? 'recorded' : 'buffered';
+  };
+  const activation = createCertificateActivation({
+    node: 'a',
+    models,
+    layout,
+    nowMs,
+    outbox: { record },
+    validator: createCertificateValidator(models, localValidation(nowMs), nowMs),
+    learnCapabilities: async ({ capabilities }) =>
+      void state.learnt.push(...capabilities.map(({ oid }) => oid)),
+    ledger: { head: async () => ({ position: 0n }) as never },
+    feed: { waitForPosition: async () => {} },
+    log: { info() {}, warn() {} } as never,
+  });
+  return {
+    ...activation,
+    models,
+    state,
+    run: () => activation.job.run(new AbortController().signal),
+    signed(signer: typeof bob, chain: readonly (typeof bob)[], oid = '1.1') {
+      const untrustedSigner = signer.certificate.der;
+      const message = {
+        signedAtMs: state.nowMs,
+        replyCertificate: null,
+        messageRef: { spoolId: 's', messageId: null },
+      };
+      const announced = {
+        address,
+        capabilities: [{ oid, parameters: null }],
+        certificate: '',
+        untrustedSigner,
+      };
+      activation.keepInactive(
+        { ...announced, ...message },
+        chain.map(({ certificate }) => certificate),
+      );
+    },
+    trustRoot() {
+      const { sha256, der, notAfterMs: notAfter } = top.certificate;
+      const event = {
+        type: 'TrustAnchorAdded',
+        sha256,
+        der: toBase64Url(der),
+        subject: '',
+        notAfter,
+        at,
+      } as const;
+      for (const stored of recorded({ anchor: sha256, event })) models.apply(stored);
+    },
+  };
+}
+
+const REAL = [issuing.certificate.sha256, bob.certificate.sha256];
+
+it('imports it once, with its intermediate and capabilities, when the root is trusted after a restart', async () => {
+  const layout = newLayout();
+  const first = gateway(layout);
+  first.signed(bob, [bob, issuing]);
+  await first.run();
+  first.stop();
+  assert.deepEqual([first.state.imported, first.state.learnt], [[], []]);
+  const second = gateway(layout);
+  second.trustRoot();
+  await Promise.all([second.activateFor(['Bob+offers@partner.example']), second.run()]);
+  await second.run();
+  assert.deepEqual([second.state.imported, second.state.learnt], [REAL, ['1.1']]);
+});
+
+it('keeps the real certificate and capabilities despite forgeries and replays', async () => {
+  const { signed, trustRoot, run, state } = gateway();
+  signed(bob, [bob, issuing]);
+  state.nowMs += 1000;
+  const forged = leaf(forger, at - DAY);
+  signed(forged, [forged, forger], '6.6');
+  signed(forged, [bob, issuing], '6.6');
+  const older = leaf(issuing, years.notBefore - DAY);
+  signed(older, [older, issuing], '6.6');
+  trustRoot();
+  await run();
+  assert.deepEqual([state.imported, state.learnt], [REAL, ['1.1']]);
+});
+
+it('defers a message to its owner while the log is not writable, and tries again', async () => {
+  const { signed, trustRoot, activateFor, state } = gateway();
+  signed(bob, [bob, issuing]);
+  state.isWritable = false;
+  await activateFor([address]);
+  trustRoot();
+  await activateFor(['dora@partner.example']);
+  await assert.rejects(activateFor([address]), { code: 'unavailable' });
+  state.isWritable = true;
+  await activateFor([address]);
+  assert.deepEqual(state.imported, REAL);
+});
+
+it('drops it after 90 days without a message', async () => {
+  const { signed, trustRoot, run, state } = gateway();
+  signed(bob, [bob, issuing]);
+  state.nowMs += 91 * DAY;
+  trustRoot();
+  await run();
+  assert.deepEqual(state.imported, []);
+});
+
+it('is bounded in total and per CA, and evicts nothing that was seen in the last 14 days', () => {
+  const inactive = new InactiveCertificates(newLayout());
+  const keep = (name: string, issuer: string, lastAtMs = at): boolean =>
+    inactive.add({
+      address: `${name}@x.example`,
+      sha256: name,
+      certificate: name,
+      issuers: [issuer],
+      lastAtMs,
+      notBeforeMs: 0,
+      notAfterMs: 0,
+      announced: null,
+      reason: '',
+    });
+  assert.ok(keep('real', 'real'));
+  for (let n = 0; n < INACTIVE_MAX; n++) keep(`a${n}`, 'one');
+  assert.equal(inactive.all().length, 1 + PER_CHAIN_MAX);
+  for (let n = 0; n < INACTIVE_MAX; n++) keep(`b${n}`, `own ${n}`, at + 13 * DAY);
+  assert.equal(inactive.all().length, INACTIVE_MAX);
+  assert.ok(keep('real', 'real', at + 13 * DAY));
+  assert.ok(keep('late', 'late', at + 15 * DAY));
+  const counts = ['real', 'a0', 'a1'].map((name) => inactive.findByAddress(`${name}@x.example`).length);
+  assert.deepEqual([inactive.all().length, counts], [INACTIVE_MAX, [1, 0, 1]]);
+  assert.equal(keep('x'.repeat(20_000), 'large', at + 99 * DAY), false);
+});
+
+it('does not import another encoding of a stored certificate', async () => {
+  const { models, signed, trustRoot, run, state } = gateway();
+  const facts = toCertificateDetails(bob.certificate, null);
+  const event = { type: 'CertificateImported', origin: 'signed-mail', ...facts, at } as const;
+  for (const stored of recorded({ certificate: facts.sha256, event })) models.applyProvisional(stored);
+  signed(bob, [reencoded(bob), issuing]);
+  trustRoot();
+  await run();
+  assert.deepEqual(state.imported, [issuing.certificate.sha256]);
+});

@@ -1,0 +1,90 @@
+/** Which OpenPGP keys received by email are stored for an operator to review. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import pino from 'pino';
+import type { PartnerKeyDetails } from '#domain/pki/keys/partner-key.ts';
+import type { ReceivedOpenPgpKey } from '#node/mail/pipeline/contracts/discovered-keys.ts';
+import { createOpenPgpKeyImporter } from '#node/mail/protect/keys/learning/store-openpgp-key.ts';
+import type { Fact } from '#node/mail/protect/outbox/outbox.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { recorded, type TestEvent } from '#test/support/projections/history.ts';
+
+const bob = 'bob@partner.example';
+const facts = (address = bob): PartnerKeyDetails => ({
+  publicKey: 'AAAA',
+  addresses: [address],
+  userIds: [`<${address}>`],
+  createdAt: 0,
+  expiresAt: null,
+  usages: ['sign', 'encrypt'],
+});
+const known = (fingerprint: string, address = bob, atMs = 1000): TestEvent => ({
+  openpgp: fingerprint,
+  atMs,
+  event: { type: 'PartnerKeyImported', fingerprint, origin: 'mail', ...facts(address), at: atMs },
+});
+const sent = (change: Partial<ReceivedOpenPgpKey> = {}): ReceivedOpenPgpKey => ({
+  address: bob,
+  fingerprint: 'b0b',
+  origin: 'autocrypt',
+  signed: false,
+  sentAtMs: 2000,
+  facts: facts(),
+  revoked: false,
+  messageRef: { spoolId: 's', messageId: null },
+  ...change,
+});
+
+const keptOf = (key: ReceivedOpenPgpKey, ...history: TestEvent[]): string[] => keptOfAll([key], ...history);
+
+function keptOfAll(keys: readonly ReceivedOpenPgpKey[], ...history: TestEvent[]): string[] {
+  const models = new ReadModels();
+  for (const event of recorded(...history)) models.apply(event);
+  const kept: string[] = [];
+  const record = async (fact: Fact): Promise<'recorded'> => {
+    kept.push(fact.of === 'partner-key' ? `${fact.command.fingerprint} ${fact.meta.reason}` : fact.of);
+    return 'recorded';
+  };
+  const log = pino({ level: 'silent' });
+  const pendingImports = new Map<string, Promise<void>>();
+  const ports = { models, outbox: { record }, pendingImports, node: 'n', log, nowMs: () => 3000 };
+  const keep = createOpenPgpKeyImporter(ports);
+  for (const key of keys) keep(key);
+  return kept;
+}
+
+describe('a key received in a message', () => {
+  it('is stored, and the log names the message', () => {
+    assert.deepEqual(keptOf(sent()), ['b0b came with the message s']);
+    assert.deepEqual(keptOf(sent({ signed: true })), ['b0b came with the signed message s']);
+  });
+
+  it('is ignored if it is unsigned and another key is known, and stored next to that key if it is signed', () => {
+    assert.deepEqual(keptOf(sent(), known('01d')), []);
+    assert.equal(keptOf(sent({ signed: true }), known('01d')).length, 1);
+  });
+
+  it('is ignored if an old message brings it again', () => {
+    assert.deepEqual(keptOf(sent({ signed: true, sentAtMs: 500 }), known('01d')), []);
+  });
+
+  it('is ignored if it is unusable', () => {
+    for (const change of [{ revoked: true }, { facts: { ...facts(), usages: [] } }])
+      assert.deepEqual(keptOf(sent({ signed: true, ...change })), []);
+    assert.deepEqual(keptOf(sent({ facts: { ...facts(), usages: ['sign'] } })), []);
+  });
+
+  it('is updated at most once a day and only if trusted, but a revocation is always recorded', () => {
+    const copy = (publicKey: string): ReceivedOpenPgpKey => sent({ facts: { ...facts(), publicKey } });
+    const trusted: TestEvent = { openpgp: 'b0b', atMs: 1000, event: { type: 'PartnerKeyTrusted', at: 1000 } };
+    assert.deepEqual(keptOfAll([copy('AAAB'), copy('AAAC')], known('b0b')), []);
+    assert.equal(keptOfAll([copy('AAAB'), copy('AAAC')], known('b0b'), trusted).length, 1);
+    assert.equal(keptOf({ ...copy('AAAB'), revoked: true }, known('b0b')).length, 1);
+  });
+
+  it('cannot crowd out signed keys if it is unsigned', () => {
+    const flood = Array.from({ length: 100 }, (_, i) => known(`f${i}`, `x${i}@evil.example`));
+    assert.deepEqual(keptOf(sent(), ...flood), []);
+    assert.equal(keptOf(sent({ signed: true }), ...flood).length, 1);
+  });
+});

@@ -1,0 +1,78 @@
+/** The emails that a webmail server's notes about a message cause. */
+import assert from 'node:assert/strict';
+import { it, mock } from 'node:test';
+import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
+import { DEFAULT_WEBMAIL_POLICY } from '#domain/partners/webmail/webmail-policy.ts';
+import type { SystemMessage } from '#node/mail/notices/system-mail.ts';
+import { createNotificationHandler } from '#node/mail/protect/partners/webmail/apply-notification.ts';
+import type { Note } from '#node/partners/webmail/protocol/notes.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import { memoryLedger } from '#test/support/node/pki/keys/running-keys.ts';
+
+const sender = 'alice@example.org';
+const recipient = 'mia@client.example';
+const atMs = Date.UTC(2026, 6, 3);
+
+/** Each note is its kind, its item and what its metadata adds. */
+async function emailsAfter(account: WebmailAccount | null, ...notes: [string, string, object][]) {
+  const { users, pdf, notices, policy, erasures } = new ReadModels();
+  mock.method(users, 'findDomain', (address: string) =>
+    address === sender ? { settings: { language: 'en' } } : null,
+  );
+  const webmail = { policy: { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' } };
+  const emails: SystemMessage[] = [];
+  const handle = createNotificationHandler({
+    node: 'gateway-1',
+    hostname: 'gateway.example.org',
+    nowMs: () => atMs,
+    settings: {},
+    models: { users, pdf, notices, policy, erasures, webmail },
+    ledger: memoryLedger(),
+    journal: { write() {} },
+    keys: { openSealedKey: async ({ box }: { box: Uint8Array }) => box },
+    write: async (mail: SystemMessage) => void emails.push(mail),
+  } as never);
+  for (const [note, item, more] of notes) {
+    const metadata = {
+      v: 1,
+      item,
+      sender,
+      subject: 'Plan',
+      messageId: '',
+      atMs,
+      receipt: 'by-policy',
+      ...more,
+    };
+    const about = Buffer.from(JSON.stringify(metadata)).toString('base64url');
+    await handle({ note, item, about, mailbox: 'a', atMs, endsAtMs: atMs } as Note, account);
+  }
+  return emails;
+}
+
+const ofPdf = (item: string, holdsFiles = true) => ({ pdf: { recipient, item, holdsFiles } });
+
+it('signs a reminder as the notification was signed', async () => {
+  const account = { address: recipient, status: 'open', language: 'en' } as WebmailAccount;
+  const [reminder] = await emailsAfter(account, ['ending', 'm.1', { sign: { method: 'openpgp' } }]);
+  assert.deepEqual(reminder?.signer, { method: 'openpgp', address: sender });
+});
+
+it("tells the sender once that a PDF's files expired unread", async () => {
+  const emails = await emailsAfter(null, ['ended', 'm.2', ofPdf('m.1')], ['ended', 'm.1', ofPdf('m.1')]);
+  assert.equal(emails.length, 1);
+  assert.match(
+    String(Buffer.concat(emails[0]!.buildChunks('<a@b>'))),
+    /mia@client\.example never opened the attachments/,
+  );
+});
+
+it('does not if the copy in the account was read, or if the PDF has the files', async () => {
+  const emails = await emailsAfter(
+    null,
+    ['read', 'm.2', ofPdf('m.1')],
+    ['ended', 'm.1', ofPdf('m.1')],
+    ['read', 'm.3', { ...ofPdf('m.3', false), receipt: 'asked' }],
+    ['ended', 'm.4', ofPdf('m.4', false)],
+  );
+  assert.deepEqual(emails, []);
+});

@@ -1,0 +1,80 @@
+/** Webmail submissions that cannot be processed are set aside if they are invalid, and kept if the fault is the machine's. */
+import { deepEqual } from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import { pino } from 'pino';
+import {
+  type SubmissionPorts,
+  startSubmissionImport,
+} from '#node/mail/protect/partners/webmail/import-submissions.ts';
+import type { Note } from '#node/partners/webmail/protocol/notes.ts';
+import { importBoxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
+import { Sealer } from '#node/storage/spool/sealed-file.ts';
+import { until } from '#test/support/gateway/until.ts';
+
+it('sends sign-in codes while the log accepts no changes', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-posts-'));
+  const { privateKey, publicKey } = newBoxKey();
+  const about = { mailbox: '0'.repeat(32), atMs: 1 };
+  const notes: Note[] = [
+    { note: 'closed', ...about },
+    { note: 'language', ...about, language: 'de' },
+    { note: 'code', ...about, code: '12345678', language: 'de' },
+  ];
+  for (const [i, note] of notes.entries())
+    writeFileSync(
+      join(folder, `n.${`${i}`.repeat(26)}.sgf`),
+      Buffer.concat(new Sealer(publicKey).sealAll({ v: 1, told: note }, [])),
+    );
+  const asked: string[] = [];
+  let isAway = true;
+  const key = importBoxPrivateKey(privateKey);
+  const stop = startSubmissionImport({
+    layout: { webmailSubmissions: folder },
+    log: pino({ level: 'silent' }),
+    keys: { openSealedKey: async ({ box }: { box: Uint8Array }) => openWithPrivateKey(key, box) },
+    models: { webmail: { findAccountByName: () => ({}) } },
+    async handleNotification({ note }: Note) {
+      asked.push(note);
+      if (isAway && note !== 'code') throw Object.assign(new Error('cut off'), { code: 'no-quorum' });
+    },
+  } as unknown as SubmissionPorts);
+  const left = (): string[] => readdirSync(folder).filter((name) => name.endsWith('.sgf'));
+  await until(
+    () => left().length === 2,
+    10_000,
+    () => left().join(' '),
+  );
+  deepEqual(asked.slice(0, 3), ['closed', 'language', 'code'], 'one that waits does not block the next');
+  isAway = false;
+  await until(
+    () => left().length === 0,
+    10_000,
+    () => left().join(' '),
+  );
+  await stop();
+  rmSync(folder, { recursive: true });
+});
+
+it('sets aside only submissions that are themselves invalid', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'sealgate-posts-'));
+  const nameOf = (id: string): string => `a.${id.repeat(26)}.${'0'.repeat(32)}.sgf`;
+  mkdirSync(join(folder, nameOf('1'))); // Reading it fails as it would on a bad disk.
+  writeFileSync(join(folder, nameOf('2')), 'no sealed file');
+  const log = pino({ level: 'silent' });
+  const stop = startSubmissionImport({
+    layout: { webmailSubmissions: folder },
+    log,
+  } as unknown as SubmissionPorts);
+  const found = (): string[] => readdirSync(folder).sort();
+  await until(
+    () => found().some((name) => name.endsWith('.refused')),
+    10_000,
+    () => found().join(' '),
+  );
+  await stop();
+  deepEqual(found(), [nameOf('1'), `${nameOf('2')}.refused`]);
+  rmSync(folder, { recursive: true });
+});
