@@ -147,7 +147,7 @@ import type { OcrCalls } from '#node/formats/inspection/ocr-state.ts';
 import { createInstaller } from '#node/host/upgrade/installer.ts';
 import { createDirectoryCache } from '#node/mail/directory/directory-cache.ts';
 import { createDryRunLookups } from '#node/mail/pipeline/dry-run/dry-run-lookups.ts';
-import type { ArchiveClient } from '#node/mail/protect/spool/archive-calls.ts';
+import type { ArchiveClient } from '#node/mail/protect/port/archive-calls.ts';
 import { createTlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';

@@ -42,10 +42,7 @@ import { createClusterClient } from '#node/cluster/administration/client.ts';
 import { createPeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
-import {
-  createQuarantineClient,
-  createSystemQueueClient,
-} from '#node/mail/protect/port/quarantine-client.ts';
+import { createProtectClient, createSystemQueueClient } from '#node/mail/protect/port/client.ts';
 import { createPublicKeysBackend } from '#node/partners/key-server/backend/public-keys.ts';
 import { createPublishedCas } from '#node/partners/key-server/backend/published-authorities.ts';
 import { servePublicKeys } from '#node/partners/key-server/backend/server.ts';
@@ -91,7 +88,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   const keys = shutdown.add(createKeysClient(layout));
   const fetch = shutdown.add(createFetchClient(layout));
   const validate = shutdown.add(createValidateClient(layout));
-  const quarantine = shutdown.add(createQuarantineClient(layout));
+  const quarantine = shutdown.add(createProtectClient(layout));
   const systemQueue = createSystemQueueClient(layout, quarantine);
   const models = new ReadModels(openTextFile(layout.modelTexts, { isPersistent: false }));
   const feed = shutdown.add(await subscribeReadModels(ledger, models));

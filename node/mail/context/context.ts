@@ -1,4 +1,4 @@
-/** The dependencies that most modules of `protect` share. Each module picks the ones it needs. */
+/** The dependencies that the modules of `protect` and the mail services of `web` share. Each module picks the ones it needs. */
 
 import type { Language } from '#domain/kernel/language.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -12,7 +12,7 @@ import type { SystemQueuePorts } from '#node/storage/queue/queue-writer.ts';
 import { type OpenedFile, openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-export interface ProtectContext extends SystemQueuePorts {
+export interface MailContext extends SystemQueuePorts {
   readonly settings: Settings;
   readonly node: string;
   readonly hostname: string;
@@ -25,7 +25,7 @@ export interface ProtectContext extends SystemQueuePorts {
 }
 
 /** Whether `atMs` has passed, even if the local clock is ahead of the other gateways'. */
-export const hasPassed = ({ nowMs, clock }: Pick<ProtectContext, 'nowMs' | 'clock'>, atMs: number): boolean =>
+export const hasPassed = ({ nowMs, clock }: Pick<MailContext, 'nowMs' | 'clock'>, atMs: number): boolean =>
   nowMs() - (clock?.uncertainty()?.earlierMs ?? 0) >= atMs;
 
 /** The audit data of a command that this gateway issues on its own. */
@@ -39,7 +39,7 @@ export const getAddressLanguage = ({ users }: Pick<ReadModels, 'users'>, address
 
 /** Resolves when the read models include everything that is in the event log now. */
 export async function catchUp(
-  ports: Pick<ProtectContext, 'feed'> & { readonly ledger: Pick<LedgerPort, 'head'> },
+  ports: Pick<MailContext, 'feed'> & { readonly ledger: Pick<LedgerPort, 'head'> },
 ): Promise<void> {
   await ports.feed.waitForPosition((await ports.ledger.head()).position);
 }

@@ -2,7 +2,7 @@
 
 import type { Author } from '#domain/mail/author.ts';
 import { type PendingDirectoryLookup, UNLISTED, type UserFacts } from '#domain/policy/facts.ts';
-import type { FactsRequest } from '#node/mail/pipeline/contracts/requests.ts';
+import type { FactsRequest } from '#node/mail/pipeline/contracts/facts.ts';
 import type { ListFilter } from '#projections/directory.ts';
 
 /**

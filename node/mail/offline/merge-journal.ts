@@ -11,7 +11,7 @@ import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type ErasureEvent, erasureDecider, erasureStream } from '#domain/users/erasure/erasure.ts';
 import { type Pseudonym, PseudonymIndex } from '#domain/users/erasure/pseudonym.ts';
-import { nodeMeta, type ProtectContext } from '#node/mail/context/context.ts';
+import { type MailContext, nodeMeta } from '#node/mail/context/context.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { execute, tryAppend } from '#node/storage/ledger/execute.ts';
 import type { OfflineDataKey, OfflineJournal } from '#node/storage/ledger/offline-port.ts';
@@ -21,7 +21,7 @@ import type { Change, MergeLog, MergeRule } from './merge-rule.ts';
 const PAGE_EVENTS = 500;
 const CONFLICTS_MAX = 10_000; // They must fit in one event.
 
-export interface MergePorts extends Pick<ProtectContext, 'node' | 'nowMs'> {
+export interface MergePorts extends Pick<MailContext, 'node' | 'nowMs'> {
   /** The log itself, not the fork. */
   readonly ledger: Pick<LedgerPort, 'read' | 'readStream' | 'append'>;
   readonly keys: Pick<KeysPort, 'replicateDataKey' | 'eraseDataKey'>;

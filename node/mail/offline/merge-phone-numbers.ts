@@ -6,14 +6,14 @@ import type { NewEvent } from '#consensus/event-log.ts';
 import { decodeEvent, foldStream } from '#domain/kernel/decider.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { type PhoneEvent, phoneNumberStream, phoneRecordDecider } from '#domain/partners/sms/phone-record.ts';
-import { getAddressLanguage, type ProtectContext } from '#node/mail/context/context.ts';
+import { getAddressLanguage, type MailContext } from '#node/mail/context/context.ts';
 import { sendNotice } from '#node/mail/notices/send-notice.ts';
 import { createSystemMailWriter } from '#node/mail/notices/system-mail.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { hasKind, type MergeLog, type MergeRule, replayCommand } from './merge-rule.ts';
 
 export interface PhoneNumberMergePorts
-  extends Pick<ProtectContext, 'layout' | 'systemQueue' | 'node' | 'hostname' | 'models' | 'nowMs'> {
+  extends Pick<MailContext, 'layout' | 'systemQueue' | 'node' | 'hostname' | 'models' | 'nowMs'> {
   readonly keys: Pick<KeysPort, 'openPhoneNumber'>;
 }
 

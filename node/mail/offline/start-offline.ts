@@ -1,6 +1,6 @@
 /** Wires offline operation into `protect`. */
 
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import { closePdfMailbox } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
@@ -19,7 +19,7 @@ import { uploadLinkMergeRule } from './merge-upload-links.ts';
 import { webmailMergeRule } from './merge-webmail.ts';
 
 export interface OfflinePorts
-  extends Pick<ProtectContext, 'layout' | 'systemQueue' | 'node' | 'hostname' | 'models' | 'nowMs' | 'log'> {
+  extends Pick<MailContext, 'layout' | 'systemQueue' | 'node' | 'hostname' | 'models' | 'nowMs' | 'log'> {
   readonly ledger: LedgerPort;
   readonly keys: KeysPort;
 }

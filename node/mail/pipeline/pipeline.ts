@@ -35,6 +35,7 @@ import { classify } from './classify/gather-facts.ts';
 import { createRuleSetCache } from './classify/rule-set-cache.ts';
 import { ciphertextDigests } from './content/ciphertexts.ts';
 import type { OfferedKey } from './contracts/discovered-keys.ts';
+import { findRuleSetRef, type PolicySnapshot, type RequestFacts } from './contracts/facts.ts';
 import {
   type OutgoingQueue,
   type PipelinePorts,
@@ -44,12 +45,7 @@ import {
   wasQuarantined,
 } from './contracts/ports.ts';
 import { emptyReport, type MessageReport, quarantineReport } from './contracts/report.ts';
-import {
-  type CallMain,
-  findRuleSetRef,
-  type PolicySnapshot,
-  type RequestFacts,
-} from './contracts/requests.ts';
+import type { CallMain } from './contracts/requests.ts';
 import { decryptStage } from './decrypt/decrypt.ts';
 import { offerForFirstUse } from './decrypt/first-use.ts';
 import { type EnqueueResult, enqueueMessage } from './enqueue/enqueue.ts';

@@ -9,7 +9,7 @@ import {
 import { allowsCountry } from '#domain/partners/sms/sms-settings.ts';
 import type { UserFacts } from '#domain/policy/facts.ts';
 import type { UserDirectory } from '#node/mail/directory/user-directory.ts';
-import type { RecipientKeys } from '#node/mail/pipeline/contracts/requests.ts';
+import type { RecipientKeys } from '#node/mail/pipeline/contracts/facts.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

@@ -8,7 +8,7 @@ import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { buildSmsRequest, fillTemplate, type SmsValues } from '#domain/partners/sms/http-request.ts';
 import { getCountryCode } from '#domain/partners/sms/phone-number.ts';
 import { allowsCountry, type SmsProvider } from '#domain/partners/sms/sms-settings.ts';
-import { openSecret, type ProtectContext } from '#node/mail/context/context.ts';
+import { type MailContext, openSecret } from '#node/mail/context/context.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
@@ -19,7 +19,7 @@ const TIMEOUT_MS = 8000; // A user is waiting for the page.
 const RESPONSE_BYTES_MAX = 65_536;
 const QUEUE_MS_MAX = HOUR_MS; // A late code is useless, and the bounce tells the administrator.
 
-export interface ProviderPorts extends Pick<ProtectContext, 'models' | 'node' | 'nowMs'> {
+export interface ProviderPorts extends Pick<MailContext, 'models' | 'node' | 'nowMs'> {
   readonly keys: Pick<KeysPort, 'openToken'>;
   readonly fetch: Pick<FetchPort, 'exchange'>;
   readonly write: WriteSystemMail;

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { findRecordFromOtherSenders } from '#domain/partners/sms/number-source.ts';
 import { allowsCountry } from '#domain/partners/sms/sms-settings.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import {
   type NoticeResult,
@@ -30,7 +30,7 @@ export const mayHaveBeenSent = (result: Awaited<ReturnType<Sms['sendSms']>>): bo
   result.kind === 'sent' || (result.kind === 'failed' && result.isUncertain === true);
 
 export function createSmsSender(
-  ports: NumberPorts & ProviderPorts & NoticeTracePorts & Pick<ProtectContext, 'layout' | 'log'>,
+  ports: NumberPorts & ProviderPorts & NoticeTracePorts & Pick<MailContext, 'layout' | 'log'>,
 ): Sms {
   const { models, layout, log, nowMs } = ports;
   /** The times of the recent attempts for each number. */

@@ -12,7 +12,7 @@ import { gzip } from 'node:zlib';
 import { z } from 'zod';
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -36,7 +36,7 @@ const HOST_NAME = /^[a-z0-9_-]+(?:\.[a-z0-9_-]+)+$/;
 
 const reportedSchema = z.object({ day: z.string(), domains: z.array(z.string()) });
 
-export interface TlsReportPorts extends Pick<ProtectContext, 'settings' | 'layout' | 'nowMs' | 'log'> {
+export interface TlsReportPorts extends Pick<MailContext, 'settings' | 'layout' | 'nowMs' | 'log'> {
   readonly fetch: Pick<FetchPort, 'lookUpDns' | 'post'>;
   readonly write: WriteSystemMail;
 }

@@ -7,7 +7,8 @@ import { CONDITION_KINDS, type Condition } from '#domain/policy/conditions/condi
 import { parseRuleSet } from '#domain/policy/rules/rule-set.ts';
 import { dryRunMessage } from '#node/admin/features/policy/rules/dry-run-message.ts';
 import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
-import type { CallMain, FactsRequest } from '#node/mail/pipeline/contracts/requests.ts';
+import type { FactsRequest } from '#node/mail/pipeline/contracts/facts.ts';
+import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import type { DryRunMail } from '#node/mail/pipeline/dry-run/described-mail.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { runWith } from '#test/support/node/admin/cli/run-with.ts';

@@ -37,7 +37,7 @@ import {
   listFilesAndContainers,
   unpackWinmailCached,
 } from '#node/mail/pipeline/content/winmail.ts';
-import type { PolicyContext, RequestFacts } from '#node/mail/pipeline/contracts/requests.ts';
+import type { PolicyContext, RequestFacts } from '#node/mail/pipeline/contracts/facts.ts';
 import { withSubjectNumber } from '#node/mail/pipeline/plan/number-command.ts';
 import { lazy } from '#node/platform/runtime/lazy.ts';
 

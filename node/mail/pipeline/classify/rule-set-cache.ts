@@ -12,7 +12,7 @@ import type {
   PolicySnapshot,
   RequestFacts,
   SentRuleSet,
-} from '#node/mail/pipeline/contracts/requests.ts';
+} from '#node/mail/pipeline/contracts/facts.ts';
 
 type RuleSetsByPosition = ReadonlyMap<string, PolicySnapshot & Pick<SentRuleSet, 'owner'>>;
 

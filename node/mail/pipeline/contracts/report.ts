@@ -18,7 +18,7 @@ import type { CheckResults } from '#domain/policy/mail-authentication.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { NoticePurpose, NoticeResult, TracedNotice } from '#node/storage/trace/notice-trace.ts';
 import type { WebmailCopyTrace } from '#node/storage/trace/sent-messages.ts';
-import type { RuleSetRef } from './requests.ts';
+import type { RuleSetRef } from './facts.ts';
 
 /** The reason recorded for a message that a cloud mail server routed through the gateway a second time. */
 export const ALREADY_PROCESSED = 'already processed by this gateway';

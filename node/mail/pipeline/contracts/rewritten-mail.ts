@@ -8,7 +8,8 @@ import type { NumberOutcome } from '#domain/partners/sms/subject-command.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { PdfMailbox } from '#node/pki/keys/restricted-ports.ts';
-import type { MailboxResponse, PdfPasswordResponse, RecipientKeys } from './requests.ts';
+import type { RecipientKeys } from './facts.ts';
+import type { MailboxResponse, PdfPasswordResponse } from './passwords.ts';
 
 export type KeyFiles = Readonly<Record<SignMethod, readonly SmallFile[]>>;
 

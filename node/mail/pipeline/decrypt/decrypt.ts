@@ -28,13 +28,13 @@ import type { UnpackWinmail, WeakCipher } from '#domain/policy/rules/rule-set.ts
 import { type MailContent, parseContentChunks } from '#node/mail/pipeline/content/content.ts';
 import { unpackForDelivery, unwrapWinmail } from '#node/mail/pipeline/content/winmail.ts';
 import type { OfferedKey } from '#node/mail/pipeline/contracts/discovered-keys.ts';
-import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type {
   FactsResponse,
   PolicyContext,
   PolicySnapshot,
   RecipientKeys,
-} from '#node/mail/pipeline/contracts/requests.ts';
+} from '#node/mail/pipeline/contracts/facts.ts';
+import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import { clockUncertainError } from '#node/platform/clock/clock-watch.ts';
 import { reportAttachedCertificates } from './attached-certificates.ts';
 import { unwrapWithIncludedKeys } from './attached-openpgp-keys.ts';

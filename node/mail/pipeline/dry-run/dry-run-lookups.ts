@@ -1,7 +1,7 @@
 /** The main thread's side of a dry run or a preview. */
 
 import { selectKeySources } from '#domain/pki/partners/key-search.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { MainPort } from '#node/mail/pipeline/contracts/requests.ts';
 import { createListenerOrganisationLookup } from '#node/mail/pipeline/requests/policy-scope.ts';
 import { createRequestHandler, type HandlerPorts } from '#node/mail/pipeline/requests/request-handlers.ts';
@@ -20,7 +20,7 @@ export function createDryRunLookups(
     layout,
     keys,
     nowMs,
-  }: Pick<ProtectContext, 'models' | 'settings' | 'layout'> & Pick<HandlerPorts, 'keys' | 'nowMs'>,
+  }: Pick<MailContext, 'models' | 'settings' | 'layout'> & Pick<HandlerPorts, 'keys' | 'nowMs'>,
   validator: HandlerPorts['validator'],
   directory: HandlerPorts['directory'],
   hasCorrespondedWith: CorrespondenceCheck,

@@ -5,7 +5,7 @@
  */
 import { UNLISTED } from '#domain/policy/facts.ts';
 import { reason } from '#domain/policy/reasons.ts';
-import type { FactsResponse, RecipientKeys } from '#node/mail/pipeline/contracts/requests.ts';
+import type { FactsResponse, RecipientKeys } from '#node/mail/pipeline/contracts/facts.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 /** Whether the organisation's message tracking has a message from or to the address. */

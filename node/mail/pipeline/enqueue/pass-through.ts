@@ -22,9 +22,9 @@ import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import type { MailFacts } from '#domain/policy/facts.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { extractOnHoldParts } from '#node/cluster/shadow/protocol/progress.ts';
+import type { PolicyContext, PolicySnapshot } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import { ALREADY_PROCESSED, type MessageReport } from '#node/mail/pipeline/contracts/report.ts';
-import type { PolicyContext, PolicySnapshot } from '#node/mail/pipeline/contracts/requests.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import { addLoopMarks } from './cloud-marks.ts';
 

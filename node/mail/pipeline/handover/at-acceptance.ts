@@ -12,8 +12,9 @@ import { isStopped, PROTECTION_LEVEL, planLevel } from '#domain/policy/planning/
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 import { classify } from '#node/mail/pipeline/classify/gather-facts.ts';
 import { createRuleSetCache } from '#node/mail/pipeline/classify/rule-set-cache.ts';
+import type { FactsRequest } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import type { CallMain, FactsRequest } from '#node/mail/pipeline/contracts/requests.ts';
+import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { planMessage } from '#node/mail/pipeline/plan/decide.ts';
 import { type FirstDecisions, toFirstDecision } from '#node/mail/pipeline/plan/first-decisions.ts';
 import { withRequiredContent } from '#node/mail/pipeline/plan/search-content.ts';

@@ -8,7 +8,7 @@ import type { SignatureProblem, Verdict } from '#domain/mail/structure/verdict.t
 import { WEAK_CIPHERS } from '#domain/policy/rules/rule-set.ts';
 import { type MailContent, parseContent } from '#node/mail/pipeline/content/content.ts';
 import { detectPartProtection } from '#node/mail/pipeline/content/protected-part.ts';
-import type { DecryptKeys, PolicySnapshot, RequestFacts } from '#node/mail/pipeline/contracts/requests.ts';
+import type { DecryptKeys, PolicySnapshot, RequestFacts } from '#node/mail/pipeline/contracts/facts.ts';
 import type { UnwrapPorts } from '#node/mail/pipeline/decrypt/layer.ts';
 import { type DecryptionOutcome, decryptStoredMessage, hasPlaintext } from './decrypt-stored-message.ts';
 import { findForwardedItems } from './forwarded-items.ts';

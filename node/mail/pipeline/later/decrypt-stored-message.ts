@@ -6,12 +6,8 @@ import type { DecryptedMail, MessageVersion } from '#domain/mail/stages.ts';
 import type { Verdict } from '#domain/mail/structure/verdict.ts';
 import { classify } from '#node/mail/pipeline/classify/gather-facts.ts';
 import type { MailContent } from '#node/mail/pipeline/content/content.ts';
-import type {
-  CallMain,
-  PolicyContext,
-  PolicySnapshot,
-  RequestFacts,
-} from '#node/mail/pipeline/contracts/requests.ts';
+import type { PolicyContext, PolicySnapshot, RequestFacts } from '#node/mail/pipeline/contracts/facts.ts';
+import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { type DecryptPolicy, decryptMessage } from '#node/mail/pipeline/decrypt/decrypt.ts';
 import type { KeyResolver, UnwrapPorts } from '#node/mail/pipeline/decrypt/layer.ts';
 import { withOverrides } from '#node/platform/ipc/port.ts';

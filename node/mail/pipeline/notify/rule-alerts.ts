@@ -20,8 +20,8 @@ import {
 import type { ClassifiedMail, OutgoingNotice } from '#domain/mail/stages.ts';
 import { buildAlertText } from '#domain/partners/notices/alert.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
 import { buildNoticeMessageId, type PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import type { FactsResponse } from '#node/mail/pipeline/contracts/requests.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { composeNotice } from './compose-notice.ts';
 

@@ -28,9 +28,9 @@ import type { RecipientFacts } from '#domain/policy/facts.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { includesReason } from '#domain/policy/reasons.ts';
 import { filesUsePdfPassword, getMailboxSignInMethods } from '#domain/policy/steps/sign-in.ts';
+import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
 import { buildNoticeMessageId, type PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import { indexRecipientResults, type RecipientResult } from '#node/mail/pipeline/contracts/report.ts';
-import type { FactsResponse } from '#node/mail/pipeline/contracts/requests.ts';
 import type {
   MailboxAccess,
   PdfAccess,

@@ -28,7 +28,7 @@ import {
   findRuleSetRef,
   type PolicyContext,
   type PolicySnapshot,
-} from '#node/mail/pipeline/contracts/requests.ts';
+} from '#node/mail/pipeline/contracts/facts.ts';
 
 const RECORD_CHARS_MAX = 2 * 1024 * 1024; // A message with a thousand recipients needs half of this.
 

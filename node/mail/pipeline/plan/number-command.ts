@@ -3,7 +3,8 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { ClassifiedMail, PlannedMail } from '#domain/mail/stages.ts';
 import { type NumberOutcome, parseSubjectNumber } from '#domain/partners/sms/subject-command.ts';
-import type { CallMain, FactsResponse } from '#node/mail/pipeline/contracts/requests.ts';
+import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
+import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { findOnlyAddressee, isOnlyAddressee } from './password-reset.ts';
 
 type Facts = Pick<FactsResponse, 'numberRules' | 'recipients'>;

@@ -10,7 +10,7 @@ import type { DecryptedMail } from '#domain/mail/stages.ts';
 import { parsePdfCommands } from '#domain/partners/pdf/subject-commands.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { reason } from '#domain/policy/reasons.ts';
-import type { FactsResponse } from '#node/mail/pipeline/contracts/requests.ts';
+import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
 
 type AddressedMessage = Pick<DecryptedMail, 'entity' | 'facts'>;
 

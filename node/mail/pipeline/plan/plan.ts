@@ -5,8 +5,8 @@ import type { DecryptedMail, OutgoingNotice, PlannedMail } from '#domain/mail/st
 import type { DecisionRecord } from '#domain/policy/planning/decision-record.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { methodName, type Reason, reason } from '#domain/policy/reasons.ts';
+import type { PolicyContext, PolicySnapshot } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import type { PolicyContext, PolicySnapshot } from '#node/mail/pipeline/contracts/requests.ts';
 import { decideWithScan } from '#node/mail/pipeline/scan/scan.ts';
 import { respondToChallenge } from './acme-challenge.ts';
 import { keepQuarantined } from './adopted-message.ts';

@@ -14,8 +14,8 @@ import { readRequestText } from '#domain/mail/structure/request-text.ts';
 import { findRecalledTopic } from '#domain/partners/webmail/outlook-recall.ts';
 import { parseRequestedChange } from '#domain/partners/webmail/recall-request.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import type { FactsResponse } from '#node/mail/pipeline/contracts/requests.ts';
 import { hasReference, topicDigest, verifyReference } from '#node/partners/webmail-accounts/recall-offer.ts';
 
 type Ports = Pick<PipelinePorts, 'keys' | 'callMain' | 'settings'>;

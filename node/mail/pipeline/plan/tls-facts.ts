@@ -5,7 +5,8 @@ import type { RecipientFacts, TlsFacts } from '#domain/policy/facts.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 import { usesTls } from '#domain/policy/steps/verified-tls.ts';
 import { tlsBoundMarker } from '#node/cluster/shadow/protocol/progress.ts';
-import type { CallMain, PolicyContext } from '#node/mail/pipeline/contracts/requests.ts';
+import type { PolicyContext } from '#node/mail/pipeline/contracts/facts.ts';
+import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { type MaybeDecrypted, planMessage } from './decide.ts';
 
 type Context = Pick<PolicyContext<{ readonly ruleSet: CompiledRuleSet }>, 'facts' | 'getPolicy'>;

@@ -1,7 +1,7 @@
 /** Builds the access data for a message in a mailbox: the key that it is sealed to, its sign-in methods and its link. */
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type SignInMethod, weakestSignIn } from '#domain/policy/sign-in-methods.ts';
-import type { MailboxResponse } from '#node/mail/pipeline/contracts/requests.ts';
+import type { MailboxResponse } from '#node/mail/pipeline/contracts/passwords.ts';
 import type { ItemLink } from '#node/partners/webmail/protocol/delivery.ts';
 import {
   encryptLinkPayload,

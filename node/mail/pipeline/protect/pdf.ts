@@ -18,8 +18,9 @@ import type { PdfButton, PdfRequest, PdfResult } from '#node/formats/pdf/port.ts
 import { type MailContent, parseContent, parseContentChunks } from '#node/mail/pipeline/content/content.ts';
 import { selectKeyFiles } from '#node/mail/pipeline/content/key-files.ts';
 import { unpackForPdf } from '#node/mail/pipeline/content/winmail.ts';
+import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
+import type { PdfPasswordResponse } from '#node/mail/pipeline/contracts/passwords.ts';
 import type { PipelinePorts, RenderPdf } from '#node/mail/pipeline/contracts/ports.ts';
-import type { FactsResponse, PdfPasswordResponse } from '#node/mail/pipeline/contracts/requests.ts';
 import type {
   ProtectionResult,
   Protector,

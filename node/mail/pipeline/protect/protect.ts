@@ -29,12 +29,12 @@ import { joinReasons, type Reason } from '#domain/policy/reasons.ts';
 import { checkCopies } from '#node/mail/pipeline/check/check-copies.ts';
 import { withoutBackscatter } from '#node/mail/pipeline/contracts/bounce-policy.ts';
 import type { CheckedCopy, CheckedMail } from '#node/mail/pipeline/contracts/checked-mail.ts';
-import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import {
   type FactsResponse,
   keysByAddress,
   type RecipientKeys,
-} from '#node/mail/pipeline/contracts/requests.ts';
+} from '#node/mail/pipeline/contracts/facts.ts';
+import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type {
   ProtectionResult,
   Protector,

@@ -25,8 +25,8 @@ import {
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { type DatedVersion, dateForSigning } from '#node/mail/pipeline/content/date-for-signing.ts';
 import { buildInnerEntity, type InnerEntity } from '#node/mail/pipeline/content/inner-entity.ts';
+import type { RecipientKeys } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import type { RecipientKeys } from '#node/mail/pipeline/contracts/requests.ts';
 import type { ProtectionResult, Protector } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
 import type { SigningKeys } from '#node/pki/keyring/signing-keys.ts';
 

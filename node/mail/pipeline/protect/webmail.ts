@@ -17,8 +17,8 @@ import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { newMessageNotice } from '#domain/partners/webmail/notices.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import { getMailboxSignInMethods } from '#domain/policy/steps/sign-in.ts';
+import type { MailboxResponse } from '#node/mail/pipeline/contracts/passwords.ts';
 import { buildNoticeMessageId, type PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import type { MailboxResponse } from '#node/mail/pipeline/contracts/requests.ts';
 import type { Protector, RewrittenMail } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
 import {
   composeNotice,

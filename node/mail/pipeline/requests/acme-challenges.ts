@@ -10,7 +10,7 @@ import {
   externalRequestDecider,
   externalRequestStream,
 } from '#domain/pki/certificates/external-request.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import { nodeMeta } from '#node/mail/context/context.ts';
 import type { ChallengeMessage, MainPort } from '#node/mail/pipeline/contracts/requests.ts';
 import {
@@ -27,7 +27,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 const ORDER_WAIT_MS = 15_000; // The message may arrive before its order is recorded.
 const POLL_MS = 250;
 
-interface ChallengePorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs'> {
+interface ChallengePorts extends Pick<MailContext, 'node' | 'models' | 'nowMs'> {
   /** Resolves when the read models have caught up with the event log. */
   readonly waitForModels: () => Promise<void>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;

@@ -3,7 +3,7 @@
  * in between is repeated, so that the sender gets no notice about a wait that is over before they can read it.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { MailboxResponse, PdfPasswordResponse } from '#node/mail/pipeline/contracts/requests.ts';
+import type { MailboxResponse, PdfPasswordResponse } from '#node/mail/pipeline/contracts/passwords.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 const WAIT_MS_MAX = 5000;

@@ -17,8 +17,9 @@ import {
 } from '#domain/mail/thread-keys.ts';
 import { flattenConditions } from '#domain/policy/conditions/condition.ts';
 import { CONVERSATION_MARK, type ConversationFlags } from '#domain/policy/planning/conversation-marks.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
-import type { FactsRequest, FactsResponse, MainPort } from '#node/mail/pipeline/contracts/requests.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
+import type { FactsRequest, FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
+import type { MainPort } from '#node/mail/pipeline/contracts/requests.ts';
 import { createRetentionClock } from '#node/platform/clock/retention-clock.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Request } from '#node/platform/ipc/port.ts';
@@ -32,7 +33,7 @@ const VISITOR_ID = /^<\w{26}\.secure-contact@/i;
 const CLOUD_ID_DOMAIN = /(?:^mail\.gmail|\.outlook)\.com$/;
 const PORTAL_ID = /^<[0-9A-HJKMNP-TV-Z]{26}@(.+)>$/;
 
-export interface ConversationPorts extends Pick<ProtectContext, 'models' | 'nowMs'> {
+export interface ConversationPorts extends Pick<MailContext, 'models' | 'nowMs'> {
   readonly settings: Pick<Settings, 'hostname' | 'portal'>;
   readonly conversations: Pick<MarkStore, 'find' | 'add' | 'state'>;
   readonly replyOrder?: ReplyOrder;
@@ -247,7 +248,7 @@ export function pruneConversationsJob({
   conversations,
   nowMs,
   clock,
-}: Pick<ProtectContext, 'layout' | 'nowMs' | 'clock'> & { readonly conversations: MarkStore }): Job {
+}: Pick<MailContext, 'layout' | 'nowMs' | 'clock'> & { readonly conversations: MarkStore }): Job {
   const retention = createRetentionClock(join(layout.conversations, 'retention-clock.json'));
   return {
     name: 'prune protected conversations',

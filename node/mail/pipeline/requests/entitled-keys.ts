@@ -8,7 +8,8 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
-import type { DecryptKeys, MainPort } from '#node/mail/pipeline/contracts/requests.ts';
+import type { DecryptKeys } from '#node/mail/pipeline/contracts/facts.ts';
+import type { MainPort } from '#node/mail/pipeline/contracts/requests.ts';
 import { listDecryptionCertificates, listDecryptionOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import { userAddressVariants } from '#node/pki/keyring/user-names.ts';
 import type { Request, Result } from '#node/platform/ipc/port.ts';

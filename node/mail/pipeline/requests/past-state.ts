@@ -7,7 +7,7 @@ import type { StoredEvent } from '#consensus/event-log.ts';
 import { CLOCK_TOLERANCE_MS } from '#domain/cluster/clock-drift.ts';
 import type { LogHead } from '#domain/formats/smtp/envelope.ts';
 import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { UserDirectory } from '#node/mail/directory/user-directory.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
@@ -81,7 +81,7 @@ interface Search {
   readonly changes: readonly Change[];
 }
 
-interface Ports extends Pick<ProtectContext, 'models' | 'layout' | 'nowMs' | 'clock'> {
+interface Ports extends Pick<MailContext, 'models' | 'layout' | 'nowMs' | 'clock'> {
   readonly ledger: Pick<LedgerPort, 'read' | 'head' | 'status'>;
   readonly validate: Omit<ValidateClient, 'close'>;
   readonly directory: UserDirectory;

@@ -11,7 +11,7 @@ import type {
   FactsResponse,
   RuleSetRef,
   SentRuleSet,
-} from '#node/mail/pipeline/contracts/requests.ts';
+} from '#node/mail/pipeline/contracts/facts.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

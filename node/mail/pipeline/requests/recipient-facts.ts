@@ -18,9 +18,9 @@ import { entryKey } from '#domain/users/list-entry.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { keyStrength } from '#node/formats/crypto/cms/key-strength.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { getAddressLanguage, type ProtectContext } from '#node/mail/context/context.ts';
+import { getAddressLanguage, type MailContext } from '#node/mail/context/context.ts';
 import type { UserDirectory } from '#node/mail/directory/user-directory.ts';
-import type { FactsRequest, RecipientKeys } from '#node/mail/pipeline/contracts/requests.ts';
+import type { FactsRequest, RecipientKeys } from '#node/mail/pipeline/contracts/facts.ts';
 import { gatherSmsFacts, type NumberPorts } from '#node/mail/sms/phone-numbers.ts';
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import { findClientKeys } from '#node/pki/keyring/client-keys.ts';
@@ -45,7 +45,7 @@ import { getCurrentAccountForSender, listAccountsForSender } from '#projections/
 import { isForeignAccount } from './account-owner.ts';
 import type { PolicyScope } from './policy-scope.ts';
 
-interface RecipientPorts extends Pick<ProtectContext, 'models' | 'nowMs' | 'clock'> {
+interface RecipientPorts extends Pick<MailContext, 'models' | 'nowMs' | 'clock'> {
   readonly validator: EncryptionValidator;
   readonly directory: UserDirectory;
   readonly keys: NumberPorts['keys'];

@@ -17,27 +17,35 @@ import { referencedFields } from '#domain/policy/planning/decision-record.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { type DocumentPort, readerUnavailable } from '#node/formats/inspection/port.ts';
-import { getAddressLanguage, type ProtectContext } from '#node/mail/context/context.ts';
+import { getAddressLanguage, type MailContext } from '#node/mail/context/context.ts';
 import { mergeSenderFacts, type UserDirectory } from '#node/mail/directory/user-directory.ts';
 import { findLetterhead } from '#node/mail/notices/letterhead.ts';
 import { rememberCorrespondence } from '#node/mail/notices/recent-senders.ts';
 import { buildMailSigning } from '#node/mail/notices/system-mail.ts';
-import type { FirstUseOffer, FoundKeys } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import type {
-  CallMain,
+  FirstUseOffer,
+  FoundKeys,
+  ReceivedOpenPgpKey,
+  SignerAnnouncement,
+} from '#node/mail/pipeline/contracts/discovered-keys.ts';
+import type {
   FactsRequest,
   FactsResponse,
+  RecipientKeys,
+  RuleSetRef,
+} from '#node/mail/pipeline/contracts/facts.ts';
+import type {
+  MailboxRequest,
+  MailboxResponse,
+  PdfPasswordRequest,
+  PdfPasswordResponse,
+} from '#node/mail/pipeline/contracts/passwords.ts';
+import type {
+  CallMain,
   MainPort,
   RecallRequest,
   RecallResponse,
-  RecipientKeys,
-  RuleSetRef,
 } from '#node/mail/pipeline/contracts/requests.ts';
-import type { AnnouncementHandler } from '#node/mail/protect/keys/learning/store-certificate.ts';
-import type { ImportOpenPgpKey } from '#node/mail/protect/keys/learning/store-openpgp-key.ts';
-import { isEligibleForFirstUse } from '#node/mail/protect/keys/learning/trust-on-first-use.ts';
-import type { PdfPasswordHandler } from '#node/mail/protect/partners/pdf/pdf-passwords.ts';
-import type { MailboxHandler } from '#node/mail/protect/partners/webmail/mailbox-requests.ts';
 import type { NumberPorts } from '#node/mail/sms/phone-numbers.ts';
 import type { TlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
@@ -70,6 +78,7 @@ import {
   recordConversation,
 } from './conversations.ts';
 import { findEntitledKeys } from './entitled-keys.ts';
+import { isEligibleForFirstUse } from './first-use.ts';
 import type { PastStateLoader } from './past-state.ts';
 import { type PolicyScope, resolvePolicyScope } from './policy-scope.ts';
 import { findAbsence, findPartnerKeys, gatherRecipientKeys, getVisibleUserFacts } from './recipient-facts.ts';
@@ -78,13 +87,13 @@ import { findFromSigners } from './sender-addresses.ts';
 const ALERTS_MAX = 20;
 const COUNTERS_MAX = 10_000; // Address and rule combinations per hour. Beyond this, the oldest counters are reset.
 
-export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'models' | 'nowMs' | 'clock'> {
+export interface HandlerPorts extends ConversationPorts, Pick<MailContext, 'models' | 'nowMs' | 'clock'> {
   readonly validator: CertificateValidator;
   readonly directory: UserDirectory;
   readonly keys: NumberPorts['keys'];
   readonly provision: ProvisionKeys;
-  readonly handleAnnouncement: AnnouncementHandler;
-  readonly importOpenPgpKey: ImportOpenPgpKey;
+  readonly handleAnnouncement: (announcement: SignerAnnouncement) => void;
+  readonly importOpenPgpKey: (key: ReceivedOpenPgpKey) => void;
   /** Absent in a dry run. */
   readonly awaitLogHead?: (logHead: LogHead) => Promise<void>;
   /** Absent in a dry run, which records nothing. */
@@ -93,8 +102,8 @@ export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'm
   readonly phoneNumber?: Handlers<MainPort>['recordPhoneNumber'];
   /** Whether the keys with these IDs have been stored. */
   readonly areKeysStored: (ids: readonly string[]) => Promise<boolean>;
-  readonly pdfPassword: PdfPasswordHandler;
-  readonly mailbox: MailboxHandler;
+  readonly pdfPassword: (request: PdfPasswordRequest) => Promise<PdfPasswordResponse>;
+  readonly mailbox: (request: MailboxRequest) => Promise<MailboxResponse>;
   /** Recalls a message. */
   readonly recall: (request: RecallRequest) => Promise<RecallResponse>;
   readonly findRecalledRecipients: (

@@ -9,8 +9,8 @@ import { getHeaderAddresses } from '#domain/mail/author-claim.ts';
 import type { CopyGroup } from '#domain/mail/copy-groups.ts';
 import { buildGossipField } from '#domain/mail/headers/autocrypt.ts';
 import { getMinimalKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
+import type { RecipientKeys } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import type { RecipientKeys } from '#node/mail/pipeline/contracts/requests.ts';
 
 /** Each key costs signature checks, and a header must stay well below the limits of the recipient's software. */
 const ADDRESSES_MAX = 20;

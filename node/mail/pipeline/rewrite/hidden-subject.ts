@@ -9,12 +9,8 @@ import type { RuleSetLookup } from '#domain/policy/planning/decide.ts';
 import { contentEncryption, type Protection, type RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { Rule } from '#domain/policy/rules/rule.ts';
 import { findActions, recipientAction } from '#domain/policy/rules/rule-actions.ts';
-import type {
-  FactsResponse,
-  HiddenSubject,
-  PolicyContext,
-  PolicySnapshot,
-} from '#node/mail/pipeline/contracts/requests.ts';
+import type { FactsResponse, PolicyContext, PolicySnapshot } from '#node/mail/pipeline/contracts/facts.ts';
+import type { HiddenSubject } from '#node/mail/pipeline/contracts/requests.ts';
 import { planMessage } from '#node/mail/pipeline/plan/decide.ts';
 
 /** Undefined if the subject leaves readable, or is hidden only because a recipient happens to have a key. */

@@ -18,7 +18,8 @@ import {
 import { causesNotices } from '#domain/policy/planning/notice-signing.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
-import type { CallMain, PolicyContext, PolicySnapshot } from '#node/mail/pipeline/contracts/requests.ts';
+import type { PolicyContext, PolicySnapshot } from '#node/mail/pipeline/contracts/facts.ts';
+import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { describeHiddenSubject, withoutConversation } from './hidden-subject.ts';
 
 /** Returns undefined if the conversation is not protected. */

@@ -10,8 +10,9 @@ import { NO_PDF_COMMANDS, parsePdfCommands } from '#domain/partners/pdf/subject-
 import { parseExpiryDays } from '#domain/partners/webmail/expiry-command.ts';
 import { DEFAULT_SIGN_IN } from '#domain/policy/sign-in-methods.ts';
 import { filesUsePdfPassword, getMailboxSignInMethods } from '#domain/policy/steps/sign-in.ts';
+import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
+import type { MailboxResponse } from '#node/mail/pipeline/contracts/passwords.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import type { FactsResponse, MailboxResponse } from '#node/mail/pipeline/contracts/requests.ts';
 import type { MailboxAccess, PdfAccess } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
 import { findDisplayNames } from '#node/mail/pipeline/notify/compose-notice.ts';
 import { isOnlyAddressee, requestsWebmailReset } from '#node/mail/pipeline/plan/password-reset.ts';

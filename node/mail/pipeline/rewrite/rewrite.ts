@@ -18,14 +18,14 @@ import { planWithoutKeys } from '#domain/policy/planning/plan-keys.ts';
 import type { UnpackWinmail } from '#domain/policy/rules/rule-set.ts';
 import { compatibilityClass } from '#node/formats/crypto/cms/choose-algorithms.ts';
 import { buildKeyFiles, selectKeyFiles } from '#node/mail/pipeline/content/key-files.ts';
-import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import {
   type FactsResponse,
   keysByAddress,
   type PolicyContext,
   type PolicySnapshot,
   type RecipientKeys,
-} from '#node/mail/pipeline/contracts/requests.ts';
+} from '#node/mail/pipeline/contracts/facts.ts';
+import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type { RewrittenMail } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
 import { prepareLaterNotices } from '#node/mail/pipeline/notify/compose-notice.ts';
 import { storeSubjectNumber } from '#node/mail/pipeline/plan/number-command.ts';

@@ -5,8 +5,8 @@ import { removeCommands } from '#domain/formats/mime/subject.ts';
 import type { MessageVersion, PlannedMail } from '#domain/mail/stages.ts';
 import { type BodyNotice, textsWithNotice, withBodyNotice } from '#domain/mail/status/body-notice.ts';
 import { parseContentChunks, withContent } from '#node/mail/pipeline/content/content.ts';
+import { type FactsResponse, keysByAddress } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import { type FactsResponse, keysByAddress } from '#node/mail/pipeline/contracts/requests.ts';
 
 /** Returns the text to add for each recipient. A recipient who gets no copy now gets no link either. */
 export async function requestUploadLinks(

@@ -5,7 +5,7 @@
  * not recorded twice. While a fact is buffered, later ones of its kind queue behind it.
  *
  * A buffered fact takes effect only once it is recorded. A gateway that works offline records some kinds at once, in
- * the offline journal (../offline/forking-ledger.ts).
+ * the offline journal (node/mail/offline/forking-ledger.ts).
  *
  * `record` rejects on any error other than a refusal or an unavailable event log. Beyond FACTS_MAX it drops the fact
  * and returns `full`; external users' later messages repeat their announcements.

@@ -7,18 +7,13 @@
 import { previewSetting } from '#domain/admin/settings/log-settings.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type MessageAction, messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
+import type { PreviewRequest } from '#node/mail/protect/port/port.ts';
 import { eventId, loadSetting } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 
 /** `web` on this gateway records the event immediately before its call. */
 const WINDOW_MS = 60_000;
-
-export interface PreviewRequest {
-  readonly holdId: string;
-  /** The request that recorded the event. */
-  readonly requestId: string;
-}
 
 /** Rejects with the code `not-allowed`. */
 export type PreviewGate = (request: PreviewRequest) => Promise<void>;

@@ -14,14 +14,14 @@ import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts'
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { OcrCalls } from '#node/formats/inspection/ocr-state.ts';
 import type { OfflineActionCalls } from '#node/mail/offline/action-calls.ts';
-import type { QuarantinePort } from '#node/mail/protect/port/quarantine-port.ts';
-import type { ArchiveClient } from '#node/mail/protect/spool/archive-calls.ts';
+import type { ArchiveClient } from '#node/mail/protect/port/archive-calls.ts';
+import type { ProtectPort } from '#node/mail/protect/port/port.ts';
+import type { SpoolCalls } from '#node/mail/protect/port/spool-calls.ts';
 import type { JobResult, WorkerPool } from '#node/mail/workers/worker-pool.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { isQuarantineId, quarantineFilePath } from '#node/storage/spool/quarantine-folder.ts';
-import type { SpoolCalls } from '../spool/spool-commands.ts';
 import type { PreviewGate } from './preview-gate.ts';
 import type { PreviewJob } from './read-preview.ts';
 
@@ -54,7 +54,7 @@ export function serveQuarantine(
     });
   }
 
-  return startIpcServer<QuarantinePort>(layout.quarantineSocket, {
+  return startIpcServer<ProtectPort>(layout.quarantineSocket, {
     calls: {
       ...otherCalls,
       async outline({ holdId }) {

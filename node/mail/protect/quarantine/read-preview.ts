@@ -9,7 +9,7 @@ import { classify } from '#node/mail/pipeline/classify/gather-facts.ts';
 import { type MailContent, parseContent, repairMime } from '#node/mail/pipeline/content/content.ts';
 import { findProtectedParts } from '#node/mail/pipeline/content/protected-part.ts';
 import { unpackForPdf, unwrapWinmail } from '#node/mail/pipeline/content/winmail.ts';
-import type { DecryptKeys, PolicySnapshot, RequestFacts } from '#node/mail/pipeline/contracts/requests.ts';
+import type { DecryptKeys, PolicySnapshot, RequestFacts } from '#node/mail/pipeline/contracts/facts.ts';
 import type { UnwrapPorts } from '#node/mail/pipeline/decrypt/layer.ts';
 import {
   decryptStoredMessage,

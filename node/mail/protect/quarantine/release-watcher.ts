@@ -11,8 +11,9 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { directClaim } from '#domain/mail/author.ts';
 import { isSignMethod, type Method, type SignMethod, USER_UNKNOWN } from '#domain/policy/facts.ts';
 import { CLIENT_KEY_MISSING, SMS_FAILURES } from '#domain/policy/steps/encryption.ts';
-import { type ProtectContext, withSealedFile } from '#node/mail/context/context.ts';
-import type { CallMain, FactsRequest } from '#node/mail/pipeline/contracts/requests.ts';
+import { type MailContext, withSealedFile } from '#node/mail/context/context.ts';
+import type { FactsRequest } from '#node/mail/pipeline/contracts/facts.ts';
+import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { type QuarantineReason, writeToQuarantine } from '#node/mail/pipeline/enqueue/quarantine.ts';
 import { LOOKUP_PENDING } from '#node/mail/pipeline/plan/pending-lookups.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -36,7 +37,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 const POLL_MS = 500; // Short, so that an operator sees a release take effect.
 const RECHECK_MS = 5 * MINUTE_MS;
 
-export interface ReleasePorts extends Pick<ProtectContext, 'layout' | 'nowMs' | 'log'> {
+export interface ReleasePorts extends Pick<MailContext, 'layout' | 'nowMs' | 'log'> {
   /** Increases with the event log, and when recipients are split off to wait for a lookup. */
   readonly position: () => bigint;
   /** The methods now available for a recipient. `clientKeysOnly` restricts them to the keys of the user's own mail client. */

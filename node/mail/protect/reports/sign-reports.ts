@@ -2,7 +2,7 @@
 
 import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import { withSealedFile } from '#node/mail/context/context.ts';
 import { splitMessage } from '#node/mail/dkim/mail-parts.ts';
 import type { SystemMailSigner } from '#node/mail/notices/system-mail.ts';
@@ -16,7 +16,7 @@ import { type OpenedFile, SealedFileError } from '#node/storage/spool/sealed-fil
 
 const POLL_MS = 1000;
 
-interface Ports extends Pick<ProtectContext, 'layout' | 'log'> {
+interface Ports extends Pick<MailContext, 'layout' | 'log'> {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly signSystemMail: SystemMailSigner;
 }

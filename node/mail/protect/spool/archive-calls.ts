@@ -5,26 +5,12 @@
  * Errors: `unavailable` if a process that decryption needs is down, or if chunks were lost in a restart.
  */
 
-import type {
-  ArchivedMessageFacts,
-  ArchiveJob,
-  ArchiveResult,
-} from '#node/mail/pipeline/later/archived-message.ts';
+import type { ArchiveJob, ArchiveResult } from '#node/mail/pipeline/later/archived-message.ts';
+import { type ArchiveClient, CHUNK_BYTES } from '#node/mail/protect/port/archive-calls.ts';
 import type { WorkerPool } from '#node/mail/workers/worker-pool.ts';
 
-const CHUNK_BYTES = 16 * 1024 * 1024;
 /** After this, the worker ends and the last message is dropped from memory. */
 const IDLE_TIMEOUT_MS = 60_000;
-
-export interface ArchiveClient {
-  /** `offset: 0` begins a new message. */
-  putArchived(request: { at: number; chunk: Uint8Array }): Promise<null>;
-  /** `sizeBytes` is null if nothing was decrypted. */
-  decryptArchived(
-    request: Omit<ArchiveJob, 'archived'> & { sizeBytes: number },
-  ): Promise<{ facts: ArchivedMessageFacts; sizeBytes: number | null }>;
-  getDecrypted(request: { at: number }): Promise<Uint8Array>;
-}
 
 const unavailableError = (message: string): Error =>
   Object.assign(new Error(message), { code: 'unavailable' });
@@ -72,22 +58,4 @@ export function createArchiveCalls(createPool: () => WorkerPool<ArchiveJob, Arch
     },
   };
   return { calls, stop };
-}
-
-/** The caller's side. Calls must not overlap. A result larger than `bytesMax` is reported as failed. */
-export async function decryptInChunks(
-  calls: ArchiveClient,
-  { archived, ...job }: ArchiveJob,
-  bytesMax: number,
-): Promise<ArchiveResult> {
-  for (let offset = 0; offset === 0 || offset < archived.length; offset += CHUNK_BYTES)
-    await calls.putArchived({ at: offset, chunk: archived.subarray(offset, offset + CHUNK_BYTES) });
-  const { facts, sizeBytes } = await calls.decryptArchived({ ...job, sizeBytes: archived.length });
-  if (sizeBytes === null) return { facts, decrypted: null };
-  if (sizeBytes > bytesMax)
-    return { facts: { ...facts, outcome: 'failed', notes: ['too large once decrypted'] }, decrypted: null };
-  const chunks: Uint8Array[] = [];
-  for (let offset = 0; offset < sizeBytes; offset += CHUNK_BYTES)
-    chunks.push(Buffer.from(await calls.getDecrypted({ at: offset })));
-  return { facts, decrypted: Buffer.concat(chunks) };
 }

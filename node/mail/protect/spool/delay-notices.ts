@@ -14,7 +14,7 @@ import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelo
 import { isRewrittenSender } from '#domain/mail/author.ts';
 import { USER_UNKNOWN } from '#domain/policy/facts.ts';
 import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
-import { getAddressLanguage, type ProtectContext, withSealedFile } from '#node/mail/context/context.ts';
+import { getAddressLanguage, type MailContext, withSealedFile } from '#node/mail/context/context.ts';
 import { wasQuarantined } from '#node/mail/pipeline/contracts/ports.ts';
 import { parseHeaderOnly } from '#node/mail/pipeline/enqueue/manual-bounce.ts';
 import { buildQueueHeader } from '#node/mail/pipeline/enqueue/queue-header.ts';
@@ -43,7 +43,7 @@ const QUOTED_FIELDS = ['date', 'message-id'];
 const RESULT = localResult('deferred', '4.3.0', UNPROCESSED_TEXTS.en);
 
 export interface DelayNoticePorts
-  extends Pick<ProtectContext, 'layout' | 'hostname' | 'models' | 'nowMs' | 'clock'> {
+  extends Pick<MailContext, 'layout' | 'hostname' | 'models' | 'nowMs' | 'clock'> {
   /** `send.delayNoticeAfterMs`. */
   readonly afterMs: number;
   readonly keys: Pick<KeysPort, 'openSealedKey'>;

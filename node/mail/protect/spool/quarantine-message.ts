@@ -8,7 +8,7 @@
 import { renameSync, statSync } from 'node:fs';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { SpooledJob } from '#node/mail/pipeline/contracts/ports.ts';
 import { type MessageReport, quarantineReport } from '#node/mail/pipeline/contracts/report.ts';
 import { writeToQuarantine } from '#node/mail/pipeline/enqueue/quarantine.ts';
@@ -26,7 +26,7 @@ import { type OpenedFile, SealedFileError } from '#node/storage/spool/sealed-fil
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { MessageFinisher } from './finish-message.ts';
 
-interface QuarantinePorts extends Pick<ProtectContext, 'layout' | 'nowMs'> {
+interface QuarantinePorts extends Pick<MailContext, 'layout' | 'nowMs'> {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly journal: Pick<Journal, 'write'>;
   readonly finisher: Pick<MessageFinisher, 'finish'>;

@@ -2,14 +2,14 @@
 
 import type { CloudOrigin } from '#domain/formats/smtp/envelope.ts';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
-import { nodeMeta, type ProtectContext } from '#node/mail/context/context.ts';
+import { type MailContext, nodeMeta } from '#node/mail/context/context.ts';
 import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { withOverrides } from '#node/platform/ipc/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-interface Ports extends Pick<ProtectContext, 'node' | 'nowMs' | 'log'> {
+interface Ports extends Pick<MailContext, 'node' | 'nowMs' | 'log'> {
   readonly models: Pick<ReadModels, 'cloudServers'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
 }

@@ -9,41 +9,16 @@ import { extractNotices } from '#node/cluster/shadow/protocol/progress.ts';
 import { withSealedFile } from '#node/mail/context/context.ts';
 import type { SpooledJob } from '#node/mail/pipeline/contracts/ports.ts';
 import { splitRemainingRecipients } from '#node/mail/pipeline/plan/adopted-message.ts';
+import type { SpoolCalls, SpooledEnvelope } from '#node/mail/protect/port/spool-calls.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
-import {
-  type QueueCopy,
-  type SystemQueuePorts,
-  writeSystemEntries,
-} from '#node/storage/queue/queue-writer.ts';
+import { type SystemQueuePorts, writeSystemEntries } from '#node/storage/queue/queue-writer.ts';
 import { removeStaleQuarantineEntries, STOPPED } from '#node/storage/spool/quarantine-folder.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import { isSpoolId, spoolFilePath } from '#node/storage/spool/spool-id.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import type { MessageFinisher } from './finish-message.ts';
 import { withPendingRecipients } from './quarantine-message.ts';
-
-export interface SpooledEnvelope {
-  readonly sender: string | null;
-  readonly recipients: readonly string[];
-  /** False when there is no sender, or the sender has asked for no bounce (RFC 3461 §4.1). */
-  readonly mayBounce: boolean;
-}
-
-export interface SpoolCalls {
-  /** The deferred messages, grouped by reason. */
-  listDeferred(
-    request: Record<never, never>,
-  ): Promise<{ isPaused: boolean; waits: { reason: string; spoolIds: string[] }[] }>;
-  /** Null for a message that cannot be opened now. */
-  envelopes(request: { spoolIds: readonly string[] }): Promise<(SpooledEnvelope | null)[]>;
-  /** False while processing is paused. */
-  retry(request: { spoolId: string }): Promise<boolean>;
-  /** Deletes or quarantines the message, durably. False when that could not begin by `untilMs`; nothing has changed then. */
-  withdraw(request: { spoolId: string; action: 'delete' | 'hold'; untilMs: number }): Promise<boolean>;
-  /** Queues entries that `web` has generated, with a copy on another gateway (system-queue.ts). */
-  queueSystemMail(request: { entries: readonly QueueCopy[] }): Promise<null>;
-}
 
 interface SpoolCommandPorts extends SystemQueuePorts {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;

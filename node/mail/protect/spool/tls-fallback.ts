@@ -10,7 +10,7 @@ import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { listFileNames } from '#node/cluster/shadow/owner/local-messages.ts';
-import { type ProtectContext, withSealedFile } from '#node/mail/context/context.ts';
+import { type MailContext, withSealedFile } from '#node/mail/context/context.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
@@ -29,7 +29,7 @@ import { isCorruptionError } from './quarantine-message.ts';
 const POLL_MS = 1000;
 const POLLS_PER_CLEANUP = 10; // Cleaning lists the whole queue.
 
-interface Ports extends Pick<ProtectContext, 'layout' | 'log'> {
+interface Ports extends Pick<MailContext, 'layout' | 'log'> {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
 }
 

@@ -21,7 +21,7 @@ import type {
   ArchiveResult,
 } from '#node/mail/pipeline/later/archived-message.ts';
 import { collectDecryptKeys, listUserAddresses } from '#node/mail/pipeline/requests/entitled-keys.ts';
-import { type ArchiveClient, decryptInChunks } from '#node/mail/protect/spool/archive-calls.ts';
+import { type ArchiveClient, decryptInChunks } from '#node/mail/protect/port/archive-calls.ts';
 import { DIGEST_BYTES, inputDigest, MESSAGE_BYTES_MAX, messageDigest } from './archive-limits.ts';
 
 const IDLE_TIMEOUT_MS = HOUR_MS;

@@ -22,7 +22,7 @@ import { type PlainTextCode, type RefusalText, refusalText } from '#node/admin/s
 import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { matchShortId, resolveShortId } from '#node/admin/server/api/short-id.ts';
 import type { OperatorActions } from '#node/cluster/shadow/owner/operator-actions.ts';
-import type { QuarantinePort } from '#node/mail/protect/port/quarantine-port.ts';
+import type { ProtectPort } from '#node/mail/protect/port/port.ts';
 import { explainRoute } from '#node/mail/routing/explain-route.ts';
 import { findNamedRoute } from '#node/mail/routing/mailer-table.ts';
 import { IpcError } from '#node/platform/ipc/client.ts';
@@ -138,7 +138,7 @@ const toQueuedPart = (message: ListedMessage): QueuedPart => ({
 export function createLocalQueue(
   deps: ServiceDeps & {
     readonly journal: Pick<Journal, 'write'>;
-    readonly quarantine: QuarantinePort;
+    readonly quarantine: ProtectPort;
     readonly traces: LocalTraces;
   },
 ) {

@@ -6,7 +6,7 @@
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import type { QuarantineActionRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { SpoolCalls } from '#node/mail/protect/spool/spool-commands.ts';
+import type { SpoolCalls } from '#node/mail/protect/port/spool-calls.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { CommandOutcome, CommandResult } from '#node/storage/queue/queue-command.ts';

@@ -7,7 +7,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
-import type { SpoolCalls, SpooledEnvelope } from '#node/mail/protect/spool/spool-commands.ts';
+import type { SpoolCalls, SpooledEnvelope } from '#node/mail/protect/port/spool-calls.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { listQuarantineEntries, STOPPED } from '#node/storage/spool/quarantine-folder.ts';

@@ -8,7 +8,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { SignerAnnouncement } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import {
   type InactiveCertificate,
@@ -25,8 +25,8 @@ import { type ImportPathPorts, importPath } from './store-certificate.ts';
 const POLL_MS = 1000;
 const CHECKS_PER_TICK = 20; // Each verifies a few signatures on the main thread.
 
-interface ActivationPorts extends ImportPathPorts, Pick<ProtectContext, 'log'> {
-  readonly layout: Pick<ProtectContext['layout'], 'inactiveCertificates' | 'historyCopies'>;
+interface ActivationPorts extends ImportPathPorts, Pick<MailContext, 'log'> {
+  readonly layout: Pick<MailContext['layout'], 'inactiveCertificates' | 'historyCopies'>;
   readonly validator: Pick<CertificateValidator, 'revision' | 'findKnownPath'>;
   readonly learnCapabilities: CapabilityLearner;
 }

@@ -10,11 +10,11 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type Capability, type PartnerCommand, partnerDecider } from '#domain/pki/partners/partner.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
-import { catchUp, nodeMeta, type ProtectContext } from '#node/mail/context/context.ts';
+import { catchUp, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-interface LearnPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
+interface LearnPorts extends Pick<MailContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
   readonly ledger: Pick<LedgerPort, 'head'>;
   readonly outbox: Pick<Outbox, 'record'>;
 }

@@ -2,7 +2,7 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { isNewCertificate } from '#domain/pki/certificates/certificate.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import { catchUp } from '#node/mail/context/context.ts';
 import type { MessageRef } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
@@ -30,7 +30,7 @@ export async function awaitSignerImports(
   await withTimeout(Promise.all(inFlight), REPLY_WAIT_MS);
 }
 
-interface StoredKeyPorts extends Pick<ProtectContext, 'models' | 'feed'> {
+interface StoredKeyPorts extends Pick<MailContext, 'models' | 'feed'> {
   readonly ledger: Pick<LedgerPort, 'head'>;
   readonly pendingImports: PendingKeys;
 }

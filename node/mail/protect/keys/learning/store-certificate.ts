@@ -11,7 +11,7 @@ import { type CertificateCommand, isNewCertificate } from '#domain/pki/certifica
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { catchUp, nodeMeta, type ProtectContext } from '#node/mail/context/context.ts';
+import { catchUp, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
 import type { SignerAnnouncement } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { findOtherEncodings } from '#node/pki/validation/other-encodings.ts';
@@ -21,12 +21,12 @@ import { importReason, type PendingKeys, signerKey } from './pending-keys.ts';
 
 export type AnnouncementHandler = (announcement: SignerAnnouncement) => void;
 
-export interface ImportPathPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs'> {
+export interface ImportPathPorts extends Pick<MailContext, 'node' | 'models' | 'feed' | 'nowMs'> {
   readonly ledger: Pick<LedgerPort, 'head'>;
   readonly outbox: Pick<Outbox, 'record'>;
 }
 
-interface ImportPorts extends ImportPathPorts, Pick<ProtectContext, 'log'> {
+interface ImportPorts extends ImportPathPorts, Pick<MailContext, 'log'> {
   readonly validator: Pick<CertificateValidator, 'buildEncryptionPath'>;
   readonly pendingImports: PendingKeys;
   readonly keepInactive: (announcement: SignerAnnouncement, chain: readonly X509Certificate[]) => void;
@@ -103,7 +103,7 @@ export function createCertificateImporter(ports: ImportPorts): AnnouncementHandl
 type ImportCertificate = Extract<CertificateCommand, { type: 'ImportCertificate' }>;
 
 export function buildImportCommand(
-  { certificates }: ProtectContext['models'],
+  { certificates }: MailContext['models'],
   facts: ReturnType<typeof toCertificateDetails>,
   origin: ImportCertificate['origin'],
   at: number,

@@ -18,14 +18,14 @@ import type { KeySource } from '#domain/pki/partners/key-search.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { catchUp, nodeMeta, type ProtectContext } from '#node/mail/context/context.ts';
+import { catchUp, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
 import type { DescribedKey, FoundKeys } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import { type CommandMeta, execute, isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { buildImportCommand } from './store-certificate.ts';
 
-export interface FoundKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs'> {
+export interface FoundKeyPorts extends Pick<MailContext, 'node' | 'models' | 'feed' | 'nowMs'> {
   readonly validator: Pick<CertificateValidator, 'buildEncryptionPath'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
 }

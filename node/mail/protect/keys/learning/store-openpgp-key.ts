@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { partnerKeyDecider } from '#domain/pki/keys/partner-key.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import { nodeMeta } from '#node/mail/context/context.ts';
 import type { ReceivedOpenPgpKey } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
@@ -22,7 +22,7 @@ const UNSIGNED_MAX = 100;
 const UPDATE_INTERVAL_MIN_MS = DAY_MS; // Keys are typically extended once a year.
 const UPDATES_MAX = 10_000; // Far more than the number of keys extended on any one day.
 
-interface ImportKeyPorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs' | 'log'> {
+interface ImportKeyPorts extends Pick<MailContext, 'node' | 'models' | 'nowMs' | 'log'> {
   readonly outbox: Pick<Outbox, 'record'>;
   readonly pendingImports: PendingKeys;
 }

@@ -6,14 +6,14 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { addressKey, getDomain } from '#domain/formats/address/address.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateDecider, isNewCertificate } from '#domain/pki/certificates/certificate.ts';
 import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
 import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
 import { readCertificateCached } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { catchUp, nodeMeta, type ProtectContext } from '#node/mail/context/context.ts';
+import { catchUp, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
 import type { FirstUseOffer } from '#node/mail/pipeline/contracts/discovered-keys.ts';
 import { type Fact, recordFact } from '#node/mail/protect/outbox/outbox.ts';
 import { findDiscoveredDomain } from '#node/pki/keyring/discovered-keys.ts';
@@ -34,23 +34,9 @@ export const PER_DOMAIN_MAX = 200;
 const PER_DAY_MAX = 2_000;
 const AWAITING_REVIEW_MAX = 3; // Certificates of one address that await review.
 
-interface FirstUsePorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
+interface FirstUsePorts extends Pick<MailContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
   readonly validator: EncryptionValidator;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
-}
-
-/** Whether the setting covers this address, and nothing has been decided about the key. */
-export function isEligibleForFirstUse(models: ReadModels, address: string, id: string): boolean {
-  if (!models.keyAssignments.trustsFirstUse(getDomain(address)) || models.users.findDomain(address) !== null)
-    return false;
-  const fingerprint = id.slice(id.indexOf('/') + 1);
-  const certificate = models.certificates.get(fingerprint);
-  const key = models.partnerKeys.get(fingerprint);
-  if (!certificate && !key) return true;
-  const isUndecided = key
-    ? key.status === 'untrusted'
-    : certificate?.trust === 'by-path' && certificate.status === 'known';
-  return isUndecided && models.partners.pinnedKey(address) !== id;
 }
 
 /** The caller must have verified the message's signature by this key, and its DKIM signature. */

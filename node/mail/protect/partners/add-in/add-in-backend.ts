@@ -8,7 +8,7 @@ import { codeNotice } from '#domain/partners/notices/code-notice.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { CODE_VALID_MINUTES } from '#domain/partners/one-time-code.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
-import { getAddressLanguage, type ProtectContext } from '#node/mail/context/context.ts';
+import { getAddressLanguage, type MailContext } from '#node/mail/context/context.ts';
 import { sendNotice } from '#node/mail/notices/send-notice.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import { identifyUser } from '#node/mail/pipeline/requests/sender-addresses.ts';
@@ -36,7 +36,7 @@ const PLAIN_ADDRESS = /^[^"%!@]+@[^@]+$/;
 export type AddInPorts = PreviewerPorts &
   TokenPorts &
   CodePorts &
-  Pick<ProtectContext, 'log'> & { readonly write: WriteSystemMail };
+  Pick<MailContext, 'log'> & { readonly write: WriteSystemMail };
 
 const rateLimited = (waitMs: number): AddInRefusal => ({ error: 'rate-limited', waitMs });
 

@@ -2,7 +2,7 @@
 
 import { memoised } from '#domain/kernel/memoised.ts';
 import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import { createRuleSetCache } from '#node/mail/pipeline/classify/rule-set-cache.ts';
 import type { CallMain, MainPort } from '#node/mail/pipeline/contracts/requests.ts';
 import { createDryRunLookups } from '#node/mail/pipeline/dry-run/dry-run-lookups.ts';
@@ -22,7 +22,7 @@ const CORRESPONDENTS_MAX = 20_000;
 const TLS_PENDING: TlsLookupResult = { level: null, cause: '', error: 'the lookup is in progress' };
 
 export interface PreviewerPorts
-  extends Pick<ProtectContext, 'models' | 'settings' | 'layout' | 'hostname' | 'nowMs'>,
+  extends Pick<MailContext, 'models' | 'settings' | 'layout' | 'hostname' | 'nowMs'>,
     Pick<HandlerPorts, 'keys' | 'validator' | 'directory' | 'conversations'> {
   /** The pipeline's own handler. */
   readonly handleRequest: CallMain;

@@ -8,7 +8,7 @@ import { getDomain } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { mailDomainStream } from '#domain/users/mail-domain.ts';
 import { userStream } from '#domain/users/user.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { UserDirectory } from '#node/mail/directory/user-directory.ts';
 import { identifyUser } from '#node/mail/pipeline/requests/sender-addresses.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
@@ -22,7 +22,7 @@ const LIFETIME_MS = 90 * DAY_MS;
 const DIRECTORY_WAIT_MS = 1000;
 const DEPARTURES = new Set(['PersonRemoved', 'PersonRetired', 'MailDomainRemoved']);
 
-export interface TokenPorts extends Pick<ProtectContext, 'models' | 'nowMs'> {
+export interface TokenPorts extends Pick<MailContext, 'models' | 'nowMs'> {
   readonly ledger: Pick<LedgerPort, 'readStream'>;
   readonly pdfKeys: Pick<PdfKeysPort, 'signInSecret'>;
   readonly directory: UserDirectory;

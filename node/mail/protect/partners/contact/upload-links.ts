@@ -10,7 +10,7 @@ import {
   uploadLinkStream,
 } from '#domain/partners/contact/upload-link.ts';
 import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
-import { catchUp, getAddressLanguage, type ProtectContext } from '#node/mail/context/context.ts';
+import { catchUp, getAddressLanguage, type MailContext } from '#node/mail/context/context.ts';
 import { sendNotice } from '#node/mail/notices/send-notice.ts';
 import type { MainPort } from '#node/mail/pipeline/contracts/requests.ts';
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
@@ -34,7 +34,7 @@ import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ContactPorts } from './contact-ports.ts';
 
-export interface UploadLinkPorts extends ContactPorts, Pick<ProtectContext, 'feed'> {
+export interface UploadLinkPorts extends ContactPorts, Pick<MailContext, 'feed'> {
   readonly pdfKeys: Pick<PdfKeysPort, 'signInSecret'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
 }

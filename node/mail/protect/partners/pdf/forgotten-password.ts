@@ -6,7 +6,7 @@ import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
 import { forgottenPasswordNotice } from '#domain/partners/pdf/forgotten-notice.ts';
 import { isAnySender, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
-import { getAddressLanguage, type ProtectContext } from '#node/mail/context/context.ts';
+import { getAddressLanguage, type MailContext } from '#node/mail/context/context.ts';
 import { sendNotice } from '#node/mail/notices/send-notice.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import type { PdfLink } from '#node/partners/pdf-passwords/link-token.ts';
@@ -18,7 +18,7 @@ const NOTICE_INTERVAL_MS = 12 * HOUR_MS;
 const REQUESTS_MAX = 10_000;
 
 export interface ForgottenPasswordPorts
-  extends Pick<ProtectContext, 'models' | 'settings' | 'node' | 'hostname' | 'nowMs'> {
+  extends Pick<MailContext, 'models' | 'settings' | 'node' | 'hostname' | 'nowMs'> {
   readonly pdfKeys: Pick<PdfKeysPort, 'pdfPassword'>;
   readonly write: WriteSystemMail;
 }

@@ -3,8 +3,8 @@
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { pdfUsername } from '#domain/partners/pdf/pdf-pair.ts';
 import { repliesInWebmail } from '#domain/partners/pdf/pdf-policy.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
-import type { PdfOnline, PdfPasswordRequest } from '#node/mail/pipeline/contracts/requests.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
+import type { PdfOnline, PdfPasswordRequest } from '#node/mail/pipeline/contracts/passwords.ts';
 import { getPortalUrl, getWebmailUrl } from '#node/partners/page-kit/branding.ts';
 import { type PdfLink, sealLink } from '#node/partners/pdf-passwords/link-token.ts';
 import { serversSupportSignInMethods } from '#node/partners/webmail-accounts/server-features.ts';
@@ -12,7 +12,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import { getCurrentAccountForSender } from '#projections/webmail-owners.ts';
 
-interface Ports extends Pick<ProtectContext, 'models' | 'layout'> {
+interface Ports extends Pick<MailContext, 'models' | 'layout'> {
   readonly keys: Pick<KeysPort, 'sealToken'>;
   readonly pdfKeys: Pick<PdfKeysPort, 'signInSecret'>;
 }

@@ -28,8 +28,8 @@ import {
 } from '#domain/partners/pdf/pdf-pair.ts';
 import { allowsPdfRegistration, type PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
-import { catchUp, getAddressLanguage, nodeMeta, type ProtectContext } from '#node/mail/context/context.ts';
-import type { PdfPasswordRequest, PdfPasswordResponse } from '#node/mail/pipeline/contracts/requests.ts';
+import { catchUp, getAddressLanguage, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
+import type { PdfPasswordRequest, PdfPasswordResponse } from '#node/mail/pipeline/contracts/passwords.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { sendPasswordBySms } from '#node/mail/protect/partners/sms/send-password.ts';
 import type { Sms } from '#node/mail/sms/sms.ts';
@@ -56,7 +56,7 @@ import { buildReplyDetails } from './reply-details.ts';
 export type PdfPasswordHandler = (request: PdfPasswordRequest) => Promise<PdfPasswordResponse>;
 
 export interface PdfPasswordPorts
-  extends Pick<ProtectContext, 'node' | 'layout' | 'models' | 'feed' | 'nowMs' | 'log'> {
+  extends Pick<MailContext, 'node' | 'layout' | 'models' | 'feed' | 'nowMs' | 'log'> {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
   readonly keys: Pick<
     KeysPort,

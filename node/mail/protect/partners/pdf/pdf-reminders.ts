@@ -22,8 +22,8 @@ import {
   catchUp,
   getAddressLanguage,
   hasPassed,
+  type MailContext,
   nodeMeta,
-  type ProtectContext,
 } from '#node/mail/context/context.ts';
 import { findSenderName } from '#node/mail/notices/letterhead.ts';
 import { sendNotice } from '#node/mail/notices/send-notice.ts';
@@ -43,7 +43,7 @@ import { buildInvitationUrl, type PdfPasswordPorts, resolvePdfLanguages } from '
 export interface MailingPorts
   extends PdfPasswordPorts,
     NoticeTracePorts,
-    Pick<ProtectContext, 'layout' | 'systemQueue' | 'hostname' | 'clock' | 'settings'> {
+    Pick<MailContext, 'layout' | 'systemQueue' | 'hostname' | 'clock' | 'settings'> {
   readonly signSystemMail: SystemMailSigner;
 }
 

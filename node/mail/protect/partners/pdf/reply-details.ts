@@ -1,6 +1,6 @@
 /** Chooses the reply details in a PDF's link. The link must stay short, and replies go only to our own users. */
 import { addressKey } from '#domain/formats/address/address.ts';
-import type { PdfPasswordRequest } from '#node/mail/pipeline/contracts/requests.ts';
+import type { PdfPasswordRequest } from '#node/mail/pipeline/contracts/passwords.ts';
 import type { LinkDetails } from '#node/partners/pdf-passwords/link-token.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { createSpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import { createSystemMailWriter, type SystemMailSigner } from '#node/mail/notices/system-mail.ts';
 import { ADD_IN_REQUESTS, type AddInBackend } from '#node/partners/add-in/port.ts';
 import { type PortalBackend, SESSIONS_MAX } from '#node/partners/portal/backend/port.ts';
@@ -46,7 +46,7 @@ const REQUESTS: RequestSchemas<PortalBackend> = {
   }),
 };
 
-interface Deps extends ProtectContext, Pick<BackendDeps, 'ledger' | 'keys' | 'pdfKeys' | 'sms' | 'outbox'> {
+interface Deps extends MailContext, Pick<BackendDeps, 'ledger' | 'keys' | 'pdfKeys' | 'sms' | 'outbox'> {
   readonly signSystemMail: SystemMailSigner;
 }
 

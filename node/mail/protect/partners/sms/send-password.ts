@@ -2,12 +2,12 @@
 
 import type { Language } from '#domain/kernel/language.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
-import { catchUp, type ProtectContext } from '#node/mail/context/context.ts';
+import { catchUp, type MailContext } from '#node/mail/context/context.ts';
 import type { Fact, Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import type { Sms } from '#node/mail/sms/sms.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
-export interface PasswordSmsPorts extends Pick<ProtectContext, 'models' | 'feed'> {
+export interface PasswordSmsPorts extends Pick<MailContext, 'models' | 'feed'> {
   readonly sms: Sms;
   readonly ledger: Pick<LedgerPort, 'head'>;
   readonly outbox: Pick<Outbox, 'record' | 'has'>;

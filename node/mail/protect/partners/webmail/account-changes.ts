@@ -23,7 +23,7 @@ import {
   webmailAccountDecider,
 } from '#domain/partners/webmail/webmail-account.ts';
 import { ERASED_ADDRESS } from '#domain/users/erasure/pseudonym.ts';
-import { catchUp, hasPassed, nodeMeta, type ProtectContext } from '#node/mail/context/context.ts';
+import { catchUp, hasPassed, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
 import { findSenderName } from '#node/mail/notices/letterhead.ts';
 import { buildNoticeMessage } from '#node/mail/notices/send-notice.ts';
 import { buildSystemMailCopy, type SystemMailSigner } from '#node/mail/notices/system-mail.ts';
@@ -46,9 +46,7 @@ import type { PasswordDeliveryPorts } from './deliver-password.ts';
 
 const POLL_MS = 1000; // A user who gets a new password by telephone signs in immediately.
 
-export interface ChangePorts
-  extends Omit<ProtectContext, 'settings'>,
-    Pick<PasswordDeliveryPorts, 'pdfKeys'> {
+export interface ChangePorts extends Omit<MailContext, 'settings'>, Pick<PasswordDeliveryPorts, 'pdfKeys'> {
   readonly settings?: { readonly timeZone?: string | undefined };
   readonly ledger: PasswordDeliveryPorts['ledger'] & Pick<LedgerPort, 'status'>;
   readonly signSystemMail: SystemMailSigner;

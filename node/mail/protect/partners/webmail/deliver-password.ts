@@ -4,8 +4,8 @@
  */
 
 import { type WebmailAccount, webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
-import { catchUp, nodeMeta, type ProtectContext } from '#node/mail/context/context.ts';
-import type { MailboxRequest } from '#node/mail/pipeline/contracts/requests.ts';
+import { catchUp, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
+import type { MailboxRequest } from '#node/mail/pipeline/contracts/passwords.ts';
 import type { Outbox } from '#node/mail/protect/outbox/outbox.ts';
 import { sendPasswordBySms } from '#node/mail/protect/partners/sms/send-password.ts';
 import type { Sms } from '#node/mail/sms/sms.ts';
@@ -19,8 +19,8 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 
 export interface PasswordDeliveryPorts
   extends AccountPorts,
-    Pick<ProtectContext, 'node' | 'feed' | 'nowMs' | 'log'> {
-  readonly models: ProtectContext['models'];
+    Pick<MailContext, 'node' | 'feed' | 'nowMs' | 'log'> {
+  readonly models: MailContext['models'];
   readonly ledger: AccountPorts['ledger'] &
     Pick<LedgerPort, 'head'> & { readonly offline: Pick<LedgerPort['offline'], 'status'> };
   readonly keys: AccountPorts['keys'] & Pick<KeysPort, 'signMessengerRequest'>;

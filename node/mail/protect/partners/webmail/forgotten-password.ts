@@ -13,7 +13,7 @@ import {
   passwordRequestNotice,
 } from '#domain/partners/webmail/sign-in-notices.ts';
 import { accountStream, hasPassword, type WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
-import { catchUp, getAddressLanguage, type ProtectContext } from '#node/mail/context/context.ts';
+import { catchUp, getAddressLanguage, type MailContext } from '#node/mail/context/context.ts';
 import { sendNotice } from '#node/mail/notices/send-notice.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
@@ -50,7 +50,7 @@ const tokenSchema = z.strictObject({
 type ResetToken = z.infer<typeof tokenSchema>;
 
 type Ports = PasswordDeliveryPorts &
-  Pick<ProtectContext, 'hostname' | 'layout'> & {
+  Pick<MailContext, 'hostname' | 'layout'> & {
     readonly keys: Pick<KeysPort, 'sealToken' | 'openToken'>;
     readonly pdfKeys: Pick<PdfKeysPort, 'signInSecret'>;
     readonly write: WriteSystemMail;

@@ -22,7 +22,7 @@ import {
 } from '#domain/partners/webmail/submission.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import type { SpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
-import { type ProtectContext, withSealedFile } from '#node/mail/context/context.ts';
+import { type MailContext, withSealedFile } from '#node/mail/context/context.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import { importVisitorMessage } from '#node/mail/protect/partners/contact/import-visitor-message.ts';
 import {
@@ -57,7 +57,7 @@ const REPLY_KIND = 'a';
 const NOTIFICATION_FILE = /^n\.[0-9A-HJKMNP-TV-Z]{26}\.sgf$/;
 
 export interface SubmissionPorts
-  extends Pick<ProtectContext, 'settings' | 'node' | 'hostname' | 'models' | 'nowMs' | 'log'> {
+  extends Pick<MailContext, 'settings' | 'node' | 'hostname' | 'models' | 'nowMs' | 'log'> {
   readonly layout: Pick<Layout, 'webmailSubmissions' | 'publishedHead'>;
   readonly keys: Pick<KeysPort, 'openSealedKey' | 'sealToken' | 'openToken' | 'pdfMailboxName'>;
   readonly spool: SpoolWriter;

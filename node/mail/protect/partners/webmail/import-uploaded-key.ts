@@ -16,7 +16,7 @@ import { certificateDecider, certificateStream } from '#domain/pki/certificates/
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { readCertificateFile, readKeyFile } from '#node/formats/crypto/key-file.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { type ProtectContext, withSealedFile } from '#node/mail/context/context.ts';
+import { type MailContext, withSealedFile } from '#node/mail/context/context.ts';
 import { sendNotice } from '#node/mail/notices/send-notice.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import { buildImportCommand } from '#node/mail/protect/keys/learning/store-certificate.ts';
@@ -30,7 +30,7 @@ import { uploadReason } from '#projections/uploaded-keys.ts';
 
 const KEYS_MAX = 20; // The user's own certificates and their issuers.
 
-interface Ports extends Pick<ProtectContext, 'node' | 'hostname' | 'models' | 'nowMs'> {
+interface Ports extends Pick<MailContext, 'node' | 'hostname' | 'models' | 'nowMs'> {
   readonly keys: Pick<KeysPort, 'openSealedKey'>;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly write: WriteSystemMail;

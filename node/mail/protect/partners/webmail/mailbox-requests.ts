@@ -13,8 +13,8 @@ import type { EarlierNotice } from '#domain/mail/stages.ts';
 import { derivedSuffix, isOfflineSuffix, offlineSuffix } from '#domain/partners/webmail/mailbox-name.ts';
 import { accountStream, hasPassword, type WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { DEFAULT_SIGN_IN, type SignInMethod } from '#domain/policy/sign-in-methods.ts';
-import { catchUp, getAddressLanguage, nodeMeta, type ProtectContext } from '#node/mail/context/context.ts';
-import type { MailboxRequest, MailboxResponse } from '#node/mail/pipeline/contracts/requests.ts';
+import { catchUp, getAddressLanguage, type MailContext, nodeMeta } from '#node/mail/context/context.ts';
+import type { MailboxRequest, MailboxResponse } from '#node/mail/pipeline/contracts/passwords.ts';
 import type { Sms } from '#node/mail/sms/sms.ts';
 import { getWebmailUrl } from '#node/partners/page-kit/branding.ts';
 import { resolvePartnerLanguage, toMailboxRecord } from '#node/partners/webmail-accounts/mailbox-record.ts';
@@ -48,7 +48,7 @@ export type MailboxHandler = (request: MailboxRequest) => Promise<MailboxRespons
 
 type MailboxPorts = PasswordDeliveryPorts &
   UndisclosedPasswordPorts &
-  Pick<ProtectContext, 'layout'> & {
+  Pick<MailContext, 'layout'> & {
     readonly pdfKeys: Pick<PdfKeysPort, 'signInSecret' | 'webmailCodeKeys'>;
     readonly sms: Sms;
   };

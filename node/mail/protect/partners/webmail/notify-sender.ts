@@ -16,7 +16,7 @@ import {
 } from '#domain/partners/webmail/message-status.ts';
 import { isStillAccessible, type Receipt, receiptNotice } from '#domain/partners/webmail/recall-notices.ts';
 import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import { nodeMeta } from '#node/mail/context/context.ts';
 import { buildNoticeMessage, type NoticePorts } from '#node/mail/notices/send-notice.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
@@ -33,7 +33,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-export interface SenderPorts extends Pick<ProtectContext, 'node' | 'hostname' | 'nowMs'> {
+export interface SenderPorts extends Pick<MailContext, 'node' | 'hostname' | 'nowMs'> {
   readonly settings: { readonly timeZone?: string | undefined };
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly models: NoticePorts['models'] & Pick<ReadModels, 'webmail' | 'erasures'>;

@@ -1,7 +1,7 @@
 /** Identifies and authorises the user of a webmail session that was opened with a PDF password. */
 import { pairVisibleTo, pdfPairStream, replyPasswords } from '#domain/partners/pdf/pdf-pair.ts';
 import { repliesInWebmail } from '#domain/partners/pdf/pdf-policy.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import {
   createForgottenPasswordNotifier,
   type ForgottenPasswordPorts,
@@ -16,7 +16,7 @@ import {
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { defineHandler, type RequestHandler } from './serve-requests.ts';
 
-interface Ports extends Pick<ProtectContext, 'models' | 'nowMs'> {
+interface Ports extends Pick<MailContext, 'models' | 'nowMs'> {
   readonly keys: Pick<KeysPort, 'openToken' | 'pdfMailboxName'>;
 }
 

@@ -13,7 +13,7 @@ import {
   messageStatusStream,
 } from '#domain/partners/webmail/message-status.ts';
 import type { RequestedChange } from '#domain/partners/webmail/recall-request.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { RecallRequest, RecallResponse } from '#node/mail/pipeline/contracts/requests.ts';
 import {
   changeAccess,
@@ -34,7 +34,7 @@ import { type ReceiptPorts, sendReceipt } from './notify-sender.ts';
 
 const UNCONFIRMED_MS = MINUTE_MS;
 
-export interface RequestPorts extends ReceiptPorts, Pick<ProtectContext, 'layout' | 'log'> {
+export interface RequestPorts extends ReceiptPorts, Pick<MailContext, 'layout' | 'log'> {
   readonly sentMessages: SentMessages;
 }
 

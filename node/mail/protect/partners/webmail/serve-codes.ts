@@ -19,7 +19,7 @@ import {
   type WebmailAccount,
 } from '#domain/partners/webmail/webmail-account.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import { sendNotice } from '#node/mail/notices/send-notice.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import {
@@ -48,7 +48,7 @@ import { defineHandler, type RequestHandler } from './serve-requests.ts';
 /** The minimum time for a response that must not reveal whether an account exists. */
 export const MIN_RESPONSE_MS = 500;
 
-export interface CodeHandlerPorts extends CodePorts, Pick<ProtectContext, 'models' | 'hostname'> {
+export interface CodeHandlerPorts extends CodePorts, Pick<MailContext, 'models' | 'hostname'> {
   readonly pdfKeys: Pick<PdfKeysPort, 'signInSecret' | 'webmailPassword' | 'webmailPrivateKey'>;
   readonly sms: Sms;
   readonly write: WriteSystemMail;
@@ -56,7 +56,7 @@ export interface CodeHandlerPorts extends CodePorts, Pick<ProtectContext, 'model
 
 /** The open account that the gateways issued this grant for, or null. */
 export async function findGrantAccount(
-  { models, pdfKeys }: Pick<ProtectContext, 'models'> & Pick<CodePorts, 'pdfKeys'>,
+  { models, pdfKeys }: Pick<MailContext, 'models'> & Pick<CodePorts, 'pdfKeys'>,
   grant: Grant,
 ): Promise<WebmailAccount | null> {
   if (!isAuthenticGrant(await pdfKeys.signInSecret({ purpose: 'links' }), grant)) return null;

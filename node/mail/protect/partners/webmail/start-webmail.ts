@@ -1,7 +1,7 @@
 /** Starts the webmail tasks of `protect`: publishing the servers to `send`, and importing what they return. */
 
 import { createSpoolReplicator } from '#node/cluster/shadow/clients/spool-replicator.ts';
-import { catchUp, type ProtectContext } from '#node/mail/context/context.ts';
+import { catchUp, type MailContext } from '#node/mail/context/context.ts';
 import { createSystemMailWriter, type SystemMailSigner } from '#node/mail/notices/system-mail.ts';
 import { createContactCodes } from '#node/mail/protect/partners/contact/contact-codes.ts';
 import { manageUploadLink, type UploadLinkPorts } from '#node/mail/protect/partners/contact/upload-links.ts';
@@ -37,7 +37,7 @@ import { codeHandlers } from './serve-codes.ts';
 import { recallPageHandler } from './serve-recall-page.ts';
 import { defineHandler, type RequestHandler, serveRequests } from './serve-requests.ts';
 
-interface Deps extends ProtectContext, Pick<PasswordDeliveryPorts, 'fetch' | 'outbox'> {
+interface Deps extends MailContext, Pick<PasswordDeliveryPorts, 'fetch' | 'outbox'> {
   readonly ledger: LedgerPort;
   readonly keys: KeysPort;
   readonly pdfKeys: PdfKeysPort;

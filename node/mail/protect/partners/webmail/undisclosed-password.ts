@@ -13,11 +13,11 @@ import {
   REMOVAL_KINDS,
 } from '#domain/mail/message-actions.ts';
 import type { WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
-import type { ProtectContext } from '#node/mail/context/context.ts';
+import type { MailContext } from '#node/mail/context/context.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { isSpoolId, unprocessedQueueId } from '#node/storage/spool/spool-id.ts';
 
-export interface UndisclosedPasswordPorts extends Pick<ProtectContext, 'models'> {
+export interface UndisclosedPasswordPorts extends Pick<MailContext, 'models'> {
   readonly ledger: Pick<LedgerPort, 'readStream'>;
   /** The deferred messages, by spool id. */
   readonly state?: { readonly reasons: ReadonlyMap<string, string> };

@@ -10,7 +10,7 @@ import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { ProofEvidence } from '#domain/mail/proof-evidence.ts';
 import { ERASED_ADDRESS } from '#domain/users/erasure/pseudonym.ts';
 import { listFileNames } from '#node/cluster/shadow/owner/local-messages.ts';
-import { getAddressLanguage, type ProtectContext } from '#node/mail/context/context.ts';
+import { getAddressLanguage, type MailContext } from '#node/mail/context/context.ts';
 import { openEvidence } from '#node/mail/pipeline/content/sealed-evidence.ts';
 import { issueProof, type ProofPorts } from '#node/pki/delivery-proofs/issue-proof.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -34,7 +34,7 @@ const RETRY_MS = 15_000;
 const TIME_STAMP_WAIT_MS = HOUR_MS;
 const PROOFS_PER_EMAIL = 20;
 
-interface Ports extends MailPorts, Pick<ProtectContext, 'layout' | 'log'>, Pick<ProofPorts, 'timeStamp'> {
+interface Ports extends MailPorts, Pick<MailContext, 'layout' | 'log'>, Pick<ProofPorts, 'timeStamp'> {
   readonly keys: Pick<KeysPort, 'sign' | 'openSealedKey'>;
   readonly journal: Pick<Journal, 'write'>;
   readonly onIssued: (requestId: string) => void;

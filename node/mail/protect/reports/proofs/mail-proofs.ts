@@ -3,7 +3,7 @@
 import { hash } from 'node:crypto';
 import type { DeliveryStatement } from '#domain/mail/delivery-proof.ts';
 import { proofNotice } from '#domain/mail/proof-notice.ts';
-import { getAddressLanguage, type ProtectContext } from '#node/mail/context/context.ts';
+import { getAddressLanguage, type MailContext } from '#node/mail/context/context.ts';
 import { buildNoticeMessage } from '#node/mail/notices/send-notice.ts';
 import type { WriteSystemMail } from '#node/mail/notices/system-mail.ts';
 import type { ProofSecretPort } from '#node/mail/pipeline/content/proof-mac.ts';
@@ -11,7 +11,7 @@ import { buildProofMessageId } from '#node/mail/pipeline/content/proof-message-i
 import type { ProofDocument } from '#node/pki/delivery-proofs/issue-proof.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 
-export interface MailPorts extends Pick<ProtectContext, 'settings' | 'models' | 'hostname' | 'nowMs'> {
+export interface MailPorts extends Pick<MailContext, 'settings' | 'models' | 'hostname' | 'nowMs'> {
   readonly pdfKeys: ProofSecretPort;
   readonly write: WriteSystemMail;
 }

@@ -15,7 +15,7 @@ import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requ
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { perform, recordSetting } from '#node/admin/server/api/service-deps.ts';
 import { scopesAllowing } from '#node/admin/server/rest/token-scope.ts';
-import { createQuarantineClient } from '#node/mail/protect/port/quarantine-client.ts';
+import { createProtectClient } from '#node/mail/protect/port/client.ts';
 import { createPreviewGate } from '#node/mail/protect/quarantine/preview-gate.ts';
 import { serveQuarantine } from '#node/mail/protect/quarantine/quarantine-server.ts';
 import {
@@ -55,7 +55,7 @@ async function twoGateways(t: TestContext) {
     {} as never,
     log,
   );
-  const quarantine = createQuarantineClient(layout);
+  const quarantine = createProtectClient(layout);
   t.after(async () => {
     quarantine.close();
     await server.close();

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
+import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import type { FactsResponse } from '#node/mail/pipeline/contracts/requests.ts';
 import type { RewrittenMail } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
 import { protectMessage } from '#node/mail/pipeline/protect/protect.ts';
 import { type OpensslPartner, opensslPartner } from '#test/support/gateway/openssl.ts';

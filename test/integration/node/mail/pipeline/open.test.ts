@@ -8,8 +8,8 @@ import { after, before, describe, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { parseMime } from '#domain/formats/mime/tree.ts';
 import type { ClassifiedMail, MessageVersion } from '#domain/mail/stages.ts';
+import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
-import type { FactsResponse } from '#node/mail/pipeline/contracts/requests.ts';
 import { decryptMessage } from '#node/mail/pipeline/decrypt/decrypt.ts';
 
 const alice = 'alice@example.org';

@@ -4,7 +4,7 @@
  */
 import { DEFAULT_PDF_POLICY } from '#domain/partners/pdf/pdf-policy.ts';
 import { UNLISTED, type UserFacts } from '#domain/policy/facts.ts';
-import type { FactsRequest, FactsResponse, RecipientKeys } from '#node/mail/pipeline/contracts/requests.ts';
+import type { FactsRequest, FactsResponse, RecipientKeys } from '#node/mail/pipeline/contracts/facts.ts';
 
 const OURS = 'example.org';
 const isOurs = (address: string): boolean => address.endsWith(`@${OURS}`);

@@ -8,7 +8,7 @@ import { compileRuleSet } from '#domain/policy/rules/compile.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { DEFAULT_RULE_SET } from '#domain/policy/templates/default-rule-set.ts';
 import { classify } from '#node/mail/pipeline/classify/gather-facts.ts';
-import type { FactsRequest } from '#node/mail/pipeline/contracts/requests.ts';
+import type { FactsRequest } from '#node/mail/pipeline/contracts/facts.ts';
 import { passUnchanged } from '#node/mail/pipeline/enqueue/pass-through.ts';
 import { parseMail } from '#node/mail/pipeline/parse/parse.ts';
 import { AWAY, BODY, OUTSIDER, sieveReply } from '#test/support/node/mail/pipeline/automatic-messages.ts';

@@ -8,7 +8,8 @@ import { parseMime } from '#domain/formats/mime/tree.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { listSubjects, ownThreadKeys, recalledKeys, referencedKeys } from '#domain/mail/thread-keys.ts';
 import { CONVERSATION_MARK } from '#domain/policy/planning/conversation-marks.ts';
-import type { FactsRequest, HiddenSubject } from '#node/mail/pipeline/contracts/requests.ts';
+import type { FactsRequest } from '#node/mail/pipeline/contracts/facts.ts';
+import type { HiddenSubject } from '#node/mail/pipeline/contracts/requests.ts';
 import {
   awaitOriginals,
   type ConversationPorts,

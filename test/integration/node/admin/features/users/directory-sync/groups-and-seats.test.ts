@@ -17,7 +17,7 @@ import { delegatesService } from '#node/admin/features/users/users/delegates-ser
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { createDirectoryCache } from '#node/mail/directory/directory-cache.ts';
 import { lookUpUsers } from '#node/mail/directory/ldap-lookup.ts';
-import type { FactsRequest, RecipientKeys } from '#node/mail/pipeline/contracts/requests.ts';
+import type { FactsRequest, RecipientKeys } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PolicyScope } from '#node/mail/pipeline/requests/policy-scope.ts';
 import { findAbsence } from '#node/mail/pipeline/requests/recipient-facts.ts';
 import { receiveConfigJob } from '#node/mail/protect/publishing/publish-config.ts';

@@ -14,7 +14,7 @@ import pino from 'pino';
 import { LogError, type LogStatus } from '#consensus/event-log.ts';
 import { DEFAULT_PDF_POLICY, type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { NO_PDF_COMMANDS } from '#domain/partners/pdf/subject-commands.ts';
-import type { PdfPasswordRequest } from '#node/mail/pipeline/contracts/requests.ts';
+import type { PdfPasswordRequest } from '#node/mail/pipeline/contracts/passwords.ts';
 import { type Outbox, openOutbox } from '#node/mail/protect/outbox/outbox.ts';
 import {
   createPdfPasswordHandler,

@@ -4,17 +4,16 @@ import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts'
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import type { OcrCalls } from '#node/formats/inspection/ocr-state.ts';
 import type { OfflineActionCalls } from '#node/mail/offline/action-calls.ts';
-import type { PreviewRequest } from '#node/mail/protect/quarantine/preview-gate.ts';
-import type { ArchiveClient } from '#node/mail/protect/spool/archive-calls.ts';
-import type { SpoolCalls } from '#node/mail/protect/spool/spool-commands.ts';
 import type { Methods } from '#node/platform/ipc/port.ts';
+import type { ArchiveClient } from './archive-calls.ts';
+import type { SpoolCalls } from './spool-calls.ts';
 
-export interface QuarantinePort extends SpoolCalls, ArchiveClient, OfflineActionCalls, OcrCalls {
+export interface ProtectPort extends SpoolCalls, ArchiveClient, OfflineActionCalls, OcrCalls {
   outline(request: { holdId: string }): Promise<MessageOutline>;
   preview(request: PreviewRequest): Promise<MessagePreview>;
 }
 
-export const QUARANTINE_METHODS: Methods<QuarantinePort> = {
+export const PROTECT_METHODS: Methods<ProtectPort> = {
   outline: true,
   preview: true,
   listDeferred: true,
@@ -29,3 +28,9 @@ export const QUARANTINE_METHODS: Methods<QuarantinePort> = {
   appendOperatorAction: true,
   getOcrState: true,
 };
+
+export interface PreviewRequest {
+  readonly holdId: string;
+  /** The request that recorded the event. */
+  readonly requestId: string;
+}

@@ -4,13 +4,13 @@
  */
 
 import { existsSync } from 'node:fs';
-import type { SpoolCalls } from '#node/mail/protect/spool/spool-commands.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { portClient } from '#node/platform/ipc/port.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type QueueWriter, writeSystemEntries } from '#node/storage/queue/queue-writer.ts';
-import { QUARANTINE_METHODS, type QuarantinePort } from './quarantine-port.ts';
+import { PROTECT_METHODS, type ProtectPort } from './port.ts';
+import type { SpoolCalls } from './spool-calls.ts';
 
 const QUEUE_WAIT_MS = 5000;
 
@@ -34,7 +34,7 @@ export function createSystemQueueClient(
   };
 }
 
-export function createQuarantineClient(layout: Layout): QuarantinePort & { close(): void } {
-  const { call, close } = createIpcClient<QuarantinePort>(layout.quarantineSocket);
-  return { ...portClient<QuarantinePort>(QUARANTINE_METHODS, call), close };
+export function createProtectClient(layout: Layout): ProtectPort & { close(): void } {
+  const { call, close } = createIpcClient<ProtectPort>(layout.quarantineSocket);
+  return { ...portClient<ProtectPort>(PROTECT_METHODS, call), close };
 }
