@@ -25,7 +25,7 @@ interface ActionTarget {
   readonly at: Instant;
 }
 
-export type MessageAction =
+export type MessageActed =
   | ({ readonly type: 'QueuedMailRetried' } & ActionTarget)
   /** The message is put on hold: it stays in the queue but is not retried until it is resumed. */
   | ({ readonly type: 'QueuedMailStopped' } & ActionTarget)
@@ -46,10 +46,10 @@ export const REMOVAL_KINDS: readonly string[] = [
   'QueuedMailReturned',
   'HeldMailDropped',
   'HeldMailReturned',
-] satisfies MessageAction['type'][];
+] satisfies MessageActed['type'][];
 
 /** Whether the action may concern more recipients than it names. */
-export const mayOmitRecipients = ({ recipients }: MessageAction): boolean =>
+export const mayOmitRecipients = ({ recipients }: MessageActed): boolean =>
   recipients.length >= RECIPIENTS_MAX;
 
 /** The actions that can put messages on hold or release them. */
@@ -58,7 +58,7 @@ export const HOLD_KINDS: readonly string[] = [
   'QueuedMailRetried',
   'HeldMailReleased',
   'DomainQueueActed',
-] satisfies (MessageAction | DomainQueueActed)['type'][];
+] satisfies (MessageActed | DomainQueueActed)['type'][];
 
 /** An action on all queued messages for recipients in a domain. */
 export type DomainQueueActed = Timed<{
@@ -79,7 +79,7 @@ export type HoldChange =
 const DOMAIN_EFFECTS = { stop: 'hold', resume: 'release', remove: 'remove', giveBack: 'remove' } as const;
 
 /** Takes an event of `HOLD_KINDS`. Retrying a domain skips its messages on hold, so that gives null. */
-export function toHoldChange(action: MessageAction | DomainQueueActed): HoldChange | null {
+export function toHoldChange(action: MessageActed | DomainQueueActed): HoldChange | null {
   if (action.type !== 'DomainQueueActed')
     return { effect: action.type === 'QueuedMailStopped' ? 'hold' : 'release', part: action.part };
   const { act, domain, at } = action;
@@ -88,10 +88,10 @@ export function toHoldChange(action: MessageAction | DomainQueueActed): HoldChan
 
 export interface RecordAction {
   readonly type: 'RecordAction';
-  readonly action: MessageAction | DomainQueueActed;
+  readonly action: MessageActed | DomainQueueActed;
 }
 
-export const messageActionsDecider: Decider<RecordAction, MessageAction | DomainQueueActed, null> = {
+export const messageActionsDecider: Decider<RecordAction, MessageActed | DomainQueueActed, null> = {
   initialState: null,
   decide: ({ action }) =>
     accept(

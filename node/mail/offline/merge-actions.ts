@@ -16,7 +16,7 @@ import { operatorStream } from '#domain/admin/operators/operator.ts';
 import type { OfflineConflict } from '#domain/cluster/offline-changes.ts';
 import { canonicalJson, parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { decodeEvent, encodeEvent, foldStream } from '#domain/kernel/decider.ts';
-import { type MessageAction, messageActionsDecider, REMOVAL_KINDS } from '#domain/mail/message-actions.ts';
+import { type MessageActed, messageActionsDecider, REMOVAL_KINDS } from '#domain/mail/message-actions.ts';
 import { PDF_PASSWORD_EVENT, type PdfPairEvent, pdfPairDecider } from '#domain/partners/pdf/pdf-pair.ts';
 import { mapStrings, replaceAddresses } from '#domain/users/erasure/mentions.ts';
 import { ERASED_ADDRESS } from '#domain/users/erasure/pseudonym.ts';
@@ -132,8 +132,8 @@ async function findConflictKind(event: NewEvent, log: MergeLog): Promise<Offline
 
 function contradicts(release: NewEvent, removal: NewEvent): boolean {
   if (!RELEASE_KINDS.includes(release.kind) || !REMOVAL_KINDS.includes(removal.kind)) return false;
-  const released = decodeEvent<MessageAction>(messageActionsDecider, release);
-  const removed = decodeEvent<MessageAction>(messageActionsDecider, removal);
+  const released = decodeEvent<MessageActed>(messageActionsDecider, release);
+  const removed = decodeEvent<MessageActed>(messageActionsDecider, removal);
   return (
     released.part === removed.part ||
     released.recipients.some((address) => removed.recipients.includes(address))

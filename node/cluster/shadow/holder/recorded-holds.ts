@@ -5,7 +5,7 @@
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   HOLD_KINDS,
-  type MessageAction,
+  type MessageActed,
   messageActionsDecider,
   messageStream,
 } from '#domain/mail/message-actions.ts';
@@ -18,10 +18,10 @@ type Ledger = Pick<LedgerPort, 'readStream'>;
 
 /** Returns queue ids and recipients, as in an `onHoldMarker`. */
 export async function loadRecordedHolds(ledger: Ledger, spoolId: string): Promise<string[]> {
-  let holds: (MessageAction & { readonly position: bigint })[] = [];
+  let holds: (MessageActed & { readonly position: bigint })[] = [];
   for (const stored of await ledger.readStream(messageStream(spoolId))) {
     if (!HOLD_KINDS.includes(stored.kind)) continue;
-    const action = decodeEvent<MessageAction>(messageActionsDecider, stored);
+    const action = decodeEvent<MessageActed>(messageActionsDecider, stored);
     if (action.type === 'QueuedMailStopped') holds.push({ ...action, position: stored.position });
     else holds = holds.filter((hold) => !isSamePart(spoolId, hold, action));
   }

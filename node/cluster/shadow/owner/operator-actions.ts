@@ -5,7 +5,7 @@
  */
 import { wasMadeOffline } from '#domain/cluster/offline-changes.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import { type MessageAction, messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
+import { type MessageActed, messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { buildQueueId } from '#node/storage/queue/queue-header.ts';
 import { unprocessedQueueId } from '#node/storage/spool/spool-id.ts';
@@ -22,7 +22,7 @@ export interface OperatorActions {
 }
 
 /** `HeldMail…` events concern quarantined messages. */
-const RELEVANT_EVENT_TYPES: ReadonlySet<string> = new Set<MessageAction['type']>([
+const RELEVANT_EVENT_TYPES: ReadonlySet<string> = new Set<MessageActed['type']>([
   'HeldMailDropped',
   'HeldMailReturned',
   'HeldMailReleased',
@@ -33,7 +33,7 @@ const RELEVANT_EVENT_TYPES: ReadonlySet<string> = new Set<MessageAction['type']>
 const queueIdDigest = (queueId: string): string | undefined => queueId.split('.').at(-1);
 
 /** A queue entry, or the part of a message that an action names. */
-export type Part = Pick<MessageAction, 'part' | 'recipients'> & Partial<Pick<MessageAction, 'type'>>;
+export type Part = Pick<MessageActed, 'part' | 'recipients'> & Partial<Pick<MessageActed, 'type'>>;
 
 /**
  * Whether it is certainly the message, and not a notice to one of its recipients. A notice's id is not derived from its
@@ -60,7 +60,7 @@ export async function loadOperatorActions(
     const { node } = stored;
     const isOffline = wasMadeOffline(stored);
     if (isOffline && self !== undefined && node !== self) continue;
-    const action = decodeEvent<MessageAction>(messageActionsDecider, stored);
+    const action = decodeEvent<MessageActed>(messageActionsDecider, stored);
     const { type, part, recipients } = action;
     if (action.type === 'HeldMailReleased' && action.pastRule !== null)
       for (const address of recipients) released.push(releasedMarker(address, action.pastRule));

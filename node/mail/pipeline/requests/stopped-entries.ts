@@ -9,7 +9,7 @@
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
   HOLD_KINDS,
-  type MessageAction,
+  type MessageActed,
   mayOmitRecipients,
   messageActionsDecider,
   messageStream,
@@ -23,9 +23,9 @@ import type { Request } from '#node/platform/ipc/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { parseSpoolIdTime } from '#node/storage/spool/spool-id.ts';
 
-type RecordedAction = MessageAction & { readonly position: bigint };
+type RecordedAction = MessageActed & { readonly position: bigint };
 
-const isRelease = ({ type }: MessageAction): boolean =>
+const isRelease = ({ type }: MessageActed): boolean =>
   type === 'QueuedMailRetried' || type === 'HeldMailReleased';
 
 /** Returns their queue ids. */
@@ -38,7 +38,7 @@ export async function findStoppedEntries(
     .filter(({ kind }) => HOLD_KINDS.includes(kind) || REMOVAL_KINDS.includes(kind))
     .map(
       (event): RecordedAction => ({
-        ...decodeEvent<MessageAction>(messageActionsDecider, event),
+        ...decodeEvent<MessageActed>(messageActionsDecider, event),
         position: event.position,
       }),
     );

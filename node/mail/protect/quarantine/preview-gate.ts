@@ -6,7 +6,7 @@
 
 import { previewSetting } from '#domain/admin/settings/log-settings.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
-import { type MessageAction, messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
+import { type MessageActed, messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
 import type { PreviewRequest } from '#node/mail/protect/port/port.ts';
 import { eventId, loadSetting } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -34,7 +34,7 @@ export function createPreviewGate(ledger: Pick<LedgerPort, 'readStream'>, nowMs:
     const id = eventId(requestId, 0);
     const events = await ledger.readStream(messageStream(extractSpoolId(holdId) ?? holdId));
     const stored = events.find((event) => event.id === id && event.kind === 'HeldMailPreviewed');
-    const action = stored?.reason.trim() ? decodeEvent<MessageAction>(messageActionsDecider, stored) : null;
+    const action = stored?.reason.trim() ? decodeEvent<MessageActed>(messageActionsDecider, stored) : null;
     if (!action || action.part !== holdId || !isRecent(action.at) || !isUnused(id, action.at))
       throw notAllowed('this preview has not been recorded in the audit log');
     for (const [usedId, atMs] of used) if (nowMs() - atMs > WINDOW_MS) used.delete(usedId);

@@ -7,7 +7,7 @@
 
 import {
   domainQueueStream,
-  type MessageAction,
+  type MessageActed,
   messageActionsDecider,
   messageStream,
 } from '#domain/mail/message-actions.ts';
@@ -179,7 +179,7 @@ export function createLocalQueue(
   }
 
   async function recordAction(
-    type: MessageAction['type'],
+    type: MessageActed['type'],
     { id, sender, recipients }: RecordedPart,
     actor: Actor,
     skippedRule: string | null = null,
@@ -205,7 +205,7 @@ export function createLocalQueue(
     }
   }
 
-  const recordIfPossible = (type: MessageAction['type'], part: RecordedPart, actor: Actor): Promise<void> =>
+  const recordIfPossible = (type: MessageActed['type'], part: RecordedPart, actor: Actor): Promise<void> =>
     tryRecording(() => recordAction(type, part, actor), type, part.id, actor);
 
   async function applyToQueued(
@@ -252,7 +252,7 @@ export function createLocalQueue(
 
   /** An action on a domain names no messages. Without this record, no later message would disclose the account's password. */
   async function recordIfFirstWebmailMessage(
-    type: MessageAction['type'],
+    type: MessageActed['type'],
     message: SpooledMessage,
     actor: Actor,
   ): Promise<void> {

@@ -7,7 +7,7 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import {
-  type MessageAction,
+  type MessageActed,
   messageActionsDecider,
   messageStream,
   REMOVAL_KINDS,
@@ -37,6 +37,6 @@ export async function isUndisclosedTo(
   // Once a message is in the queue, so is its notice.
   return events
     .filter(({ kind }) => REMOVAL_KINDS.includes(kind))
-    .map((event) => decodeEvent<MessageAction>(messageActionsDecider, event))
+    .map((event) => decodeEvent<MessageActed>(messageActionsDecider, event))
     .some(({ type, part }) => type.startsWith('HeldMail') || part === unprocessedQueueId(spoolId));
 }

@@ -11,7 +11,7 @@ import { Readable } from 'node:stream';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import type { Departure } from '#domain/cluster/departure.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
-import { type MessageAction, messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
+import { type MessageActed, messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
 import {
   PeerError,
   type PeerRequestOptions,
@@ -177,7 +177,7 @@ export class FakeCluster {
   }
 
   /** Records an operator's action in the event log. */
-  record(spoolId: string, act: MessageAction): void {
+  record(spoolId: string, act: MessageActed): void {
     const stream = messageStream(spoolId);
     this.#streams.set(stream, [
       ...(this.#streams.get(stream) ?? []),
