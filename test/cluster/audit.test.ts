@@ -88,7 +88,8 @@ it('records an edit once when the whole gateway restarts', async () => {
   await voter.start();
   await awaitChanges(3);
   const [edit, ...earlier] = await listChanges();
-  assert.deepEqual([edit?.actor, earlier.length], ['host/gw-1', 2]);
+  assert.equal(edit?.actor, 'host/gw-1');
+  assert.equal(earlier.length, 2);
   assert.match(edit!.payload, /restarted\.example/);
 });
 
@@ -128,7 +129,8 @@ it('says what an export lacks without a majority, and records an edit of that ti
   await voter.start();
   await awaitChanges(4);
   const [late, ...earlier] = await listChanges();
-  assert.deepEqual([late?.actor, earlier.length], ['host/gw-2', 3]);
+  assert.equal(late?.actor, 'host/gw-2');
+  assert.equal(earlier.length, 3);
   assert.ok(late!.atMs < restartedAtMs && late!.payload.includes('offline.example'));
   // Only if the standby has responded.
   await until(

@@ -219,7 +219,8 @@ describe('the tenant certificates of a pair', () => {
     const expiries = rows.filter(({ what }) => what === 'cloud-certificate');
     const countAlerts = (daysLeft: number): number =>
       filterNeedingAction(expiries, certificate.notAfterMs - daysLeft * DAY_MS).length;
-    assert.deepEqual([countAlerts(8), countAlerts(7)], [0, 1]);
+    assert.equal(countAlerts(8), 0);
+    assert.equal(countAlerts(7), 1);
   });
 
   it('are separate for each tenant', async () => {

@@ -167,11 +167,13 @@ describe('the demo pair', () => {
   it('shows the takeover after a command has stopped the second gateway', async () => {
     await mailFlows();
     const stop = await demoPair(['stop', '2']).ended;
-    assert.deepEqual([stop.code, stop.output], [0, 'gateway-2 is down.\n']);
+    assert.equal(stop.code, 0);
+    assert.equal(stop.output, 'gateway-2 is down.\n');
     const [, count] = await pair.prints(/gateway-2 has stopped with ([1-9]\d*) undelivered/);
     await pair.prints(new RegExp(`Takeover: gateway-1 delivered the ${count} messages? from gateway-2`));
     const again = await demoPair(['crash', '2']).ended;
-    assert.deepEqual([again.code, again.output], [1, 'Cannot crash gateway-2: it is down.\n']);
+    assert.equal(again.code, 1);
+    assert.equal(again.output, 'Cannot crash gateway-2: it is down.\n');
   });
 
   it('ends on Ctrl-C with everything delivered, and leaves no process or file', async () => {

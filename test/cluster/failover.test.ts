@@ -302,7 +302,8 @@ async function losesPower(t: TestContext, victim: Member, survivor: Member): Pro
   );
   await arrival('bob@held.example', about(quarantinedMessage));
   await pair.succeedsOnBoth('cluster', 'address');
-  assert.deepEqual([copiesOf(quarantinedMessage).length, late.mails.length], [1, 1]);
+  assert.equal(copiesOf(quarantinedMessage).length, 1);
+  assert.equal(late.mails.length, 1);
 }
 
 describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () => {
@@ -361,7 +362,8 @@ describeInOwnNetwork('a highly available pair', import.meta.filename, HOSTS, () 
         ['smtp', 'webmail', 'portal', 'key-server', 'admin-ui'].map((service) => `${service} ${other}`),
       );
     }
-    assert.deepEqual([report.rounds.length, pair.holders()], [2, holders]);
+    assert.equal(report.rounds.length, 2);
+    assert.deepEqual(pair.holders(), holders);
     assert.match(await pair.first.sealgate('audit', '--search', 'FailoverDrillFinished'), /first test/);
     await mail.stop();
     await mail.noneLost(t);

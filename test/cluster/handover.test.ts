@@ -187,7 +187,8 @@ describe('a key that an operator withdraws', () => {
 
     const holds = await pair.change('certificates.setTrust', { id, trust: 'distrusted' });
     const [entry] = queuedFor(second, address) as [QueuedState];
-    assert.deepEqual([entry.held, entry.encryptedTo], [true, [id]]);
+    assert.equal(entry.held, true);
+    assert.deepEqual(entry.encryptedTo, [id]);
     assert.deepEqual(holds, { onHold: [entry.queueId], failed: [], unread: 0, silent: [] });
     await queueCommand(first, 'delete', entry);
     pair.deferred.clear();
@@ -425,10 +426,8 @@ describe('a gateway that takes over', () => {
       );
       assert.ok(queuedFor(first, kept)[0]!.expiresAtMs > Date.now() + 30 * DAY_MS);
       assert.deepEqual(await accounts(), closedAccount);
-      assert.deepEqual(
-        [kept, pdf].map((address) => queuedFor(first, address)[0]!.held),
-        [true, false],
-      );
+      assert.equal(queuedFor(first, kept)[0]!.held, true);
+      assert.equal(queuedFor(first, pdf)[0]!.held, false);
       await queueCommand(first, 'resume', queuedFor(first, kept)[0]!);
       await server.start();
       await pair.eventually(() => recipients.every((address) => kindsFor(address) === ''), 'not delivered');

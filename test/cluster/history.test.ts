@@ -112,7 +112,10 @@ describe('the history of a pair', () => {
   it('counts each message once while both gateways have it', async () => {
     const { report, traces, replays, comparison, hits } = expected;
     const hitCount = hits.reduce((sum, { messages }) => sum + messages, 0);
-    assert.deepEqual([report.incoming.total, traces.length, comparison.changed, hitCount], [3, 3, 3, 3]);
+    assert.equal(report.incoming.total, 3);
+    assert.equal(traces.length, 3);
+    assert.equal(comparison.changed, 3);
+    assert.equal(hitCount, 3);
     assert.deepEqual(
       replays.flatMap(({ missing }) => missing),
       [],

@@ -98,7 +98,8 @@ describe('a key that is imported on one gateway', () => {
     try {
       await succeeds(hsm(first, 'import', ALICE, '--reason', reason));
       const refused = await hsm(first, 'erase-copies', ALICE, '--reason', reason);
-      assert.deepEqual([refused.code, /the token of gw-3 lacks it/.test(refused.out)], [1, true]);
+      assert.equal(refused.code, 1);
+      assert.equal(/the token of gw-3 lacks it/.test(refused.out), true);
     } finally {
       giveBack();
     }

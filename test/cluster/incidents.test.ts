@@ -103,7 +103,8 @@ it('refuses the drill while a gateway cannot log in to its smart host, and sends
   assert.match(String((await failover())?.names), /^gw-2: partner\.example/);
   writeFileSync(standbyPasswordFile, PASSWORD);
   assert.doesNotMatch((await cli(voter.settingsFile, 'cluster', 'drill', '--dry-run')).out, /route/);
-  assert.deepEqual([(await failover())?.code, transactions], ['notDrilled', 0]);
+  assert.equal((await failover())?.code, 'notDrilled');
+  assert.equal(transactions, 0);
 });
 
 it('reports a crash of a gateway and of a process, but no planned restart', async () => {

@@ -164,7 +164,8 @@ it('raises an alert for a cluster without failover settings, until its remedy is
   const status = await run('status');
   assert.match(status.out, /Takeover by the standby is off/);
   const { code, out } = await run('cluster');
-  assert.deepEqual([status.code, code], [1, 1]);
+  assert.equal(status.code, 1);
+  assert.equal(code, 1);
   const [, remedy = ''] = /Offline operation is off.*Command: sealgate (.*)/s.exec(out) ?? [];
   await succeeds(run(...remedy.split('\n')[0]!.split(' ')));
   await succeeds(run('config', 'set', 'cluster.takeoverAfterMs', 'never', '--cluster', '--reason', 'chosen'));

@@ -47,7 +47,8 @@ it('a witness whose etcd cannot start does not claim to vote', async () => {
     const joined = await cli(settingsFile, 'witness', 'join', ...words);
     assert.match(joined.error, /admitted this witness, but it does not vote: .*address already in use/);
     const started = await cli(settingsFile, 'witness', 'start', '--once');
-    assert.deepEqual([joined.code, started.code], [1, 1], started.out);
+    assert.equal(joined.code, 1, started.out);
+    assert.equal(started.code, 1, started.out);
   } finally {
     squatter.close();
   }

@@ -83,13 +83,16 @@ describe('a pair without a witness', () => {
       async () => recipientsOf('meanwhile').length === 1 && (await quarantinedIds(second)).length === 1,
     );
     const { takeover, takenOver, possibleDoubles } = countsOf(second);
-    assert.deepEqual([takeover?.outlook, takenOver, possibleDoubles], ['done', 2, 0]);
+    assert.equal(takeover?.outlook, 'done');
+    assert.equal(takenOver, 2);
+    assert.equal(possibleDoubles, 0);
     await assert.rejects(addDomain(second, 'no-fork.example'));
 
     await first.start();
     await eventually(() => countsOf(second).takenOver === 0 && findOwners([first], deferred).length === 0);
     await untilTwoCopies([first, second], [mixed], WITHIN_MS, () => cluster.output());
-    assert.deepEqual([await quarantinedIds(first), await quarantinedIds(second)], [[], [mixed]]);
+    assert.deepEqual(await quarantinedIds(first), []);
+    assert.deepEqual(await quarantinedIds(second), [mixed]);
     assert.deepEqual(['mixed', 'deferred', 'meanwhile'].map(recipientsOf), [[LATER, NOW], [LATER], [NOW]]);
   });
 

@@ -168,7 +168,9 @@ describeInOwnNetwork('the guide to a highly available pair', import.meta.filenam
 
   it('leaves nothing for the setup to change', async () => {
     const plan = JSON.parse(await pair.first.sealgate('setup', 'apply', '--dry-run', '--json'));
-    assert.deepEqual([plan.settings, plan.webmailUrl, plan.authority], [[], null, null]);
+    assert.deepEqual(plan.settings, []);
+    assert.equal(plan.webmailUrl, null);
+    assert.equal(plan.authority, null);
   });
 
   it('carries mail in both directions, and by webmail', async () => {

@@ -218,10 +218,8 @@ describe('a pair without a witness', () => {
 
   it('recovers the messages that only the old voter had, and delivers each once', async () => {
     await haveTwoCopies(waiting.copied, waiting.alone);
-    assert.deepEqual(
-      [findOwners([first, second], waiting.copied), findOwners([first, second], waiting.alone)],
-      [[second], [first]],
-    );
+    assert.deepEqual(findOwners([first, second], waiting.copied), [second]);
+    assert.deepEqual(findOwners([first, second], waiting.alone), [first]);
     for (const gateway of [first, second]) {
       const [row, ...others] = await listQuarantined(gateway);
       assert.deepEqual(others, []);

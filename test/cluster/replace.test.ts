@@ -42,7 +42,8 @@ describe('a lost voter', () => {
     await started.kill();
     const [, second] = cluster.gateways as [Gateway, Gateway];
     const { replacement } = await cluster.settled(second, (status) => status.replacement !== null);
-    assert.deepEqual([replacement?.name, replacement?.now], ['gw-3', { stage: 'token', joins: 'gateway' }]);
+    assert.equal(replacement?.name, 'gw-3');
+    assert.deepEqual(replacement?.now, { stage: 'token', joins: 'gateway' });
   });
 
   it("the replacement continues in another gateway's admin UI: the new gateway joins, then the lost one is removed", async () => {

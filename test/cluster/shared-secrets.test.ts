@@ -155,7 +155,8 @@ it('takes a shared route and its password in either order, and names the one tha
   const missing = [`send.routes password (after, 127.0.0.1:${port}) is missing on gw-1`];
   assert.deepEqual(out.match(/send\.routes password .* is missing on gw-1/g), missing);
   const comparison = await cli(first.settingsFile, 'config', 'compare');
-  assert.deepEqual([comparison.code, comparison.out.match(/.* is missing on .*/g)], [1, missing]);
+  assert.equal(comparison.code, 1);
+  assert.deepEqual(comparison.out.match(/.* is missing on .*/g), missing);
   assert.match(comparison.out, /routes set-password DOMAIN/);
   assert.doesNotMatch(comparison.out, /config share/);
   assert.match((await cli(first.settingsFile, 'status')).out, /no password for the route \(after at/);

@@ -153,7 +153,8 @@ describe('a cluster of three', () => {
       const folders = [layout.trace, layout.traceReplicaIndexes].filter((folder) => existsSync(folder));
       return (await Promise.all(folders.map((folder) => filesContaining(folder, ALICE)))).flat().length > 0;
     };
-    assert.deepEqual([await hasDataKey(third), await hasTraces(third)], [true, true]);
+    assert.equal(await hasDataKey(third), true);
+    assert.equal(await hasTraces(third), true);
     await third.stop();
     await second.admin.mutate('erasure.erase', {
       address: ALICE,

@@ -84,7 +84,11 @@ describe('the traces of a cluster', () => {
 
   it('are counted across all gateways for the charts, each message once', async () => {
     const { rows, silent } = await cluster.first.admin.query<MailFlow>('mails.flow', {});
-    assert.deepEqual([rows.reduce((sum, { fromOutside }) => sum + fromOutside, 0), silent], [mails.size, []]);
+    assert.deepEqual(
+      rows.reduce((sum, { fromOutside }) => sum + fromOutside, 0),
+      mails.size,
+    );
+    assert.deepEqual(silent, []);
   });
 
   it('link to the decision, which any gateway can replay through the one that made it', async () => {

@@ -285,9 +285,7 @@ describe('the log afterwards', () => {
     );
     writeFileSync(file, text.replace(/- Existing backups.*\n/, ''));
     const changed = await run('audit', 'verify-erasure', file);
-    assert.deepEqual(
-      [changed.code, changed.out],
-      [1, 'NOT PROVEN: its text is not the one that was signed\n'],
-    );
+    assert.equal(changed.code, 1);
+    assert.equal(changed.out, 'NOT PROVEN: its text is not the one that was signed\n');
   });
 });

@@ -282,7 +282,9 @@ describe('a head file that is one write behind', () => {
       await log.close();
       await writeFile(join(folder, 'head'), before);
       const again = await openLog(folder);
-      assert.deepEqual([again.status().reason, again.notices, again.status().localHead], ['', [], 2n]);
+      assert.equal(again.status().reason, '');
+      assert.deepEqual(again.notices, []);
+      assert.equal(again.status().localHead, 2n);
       await again.append([draft('thing/1')], { expect: 'any' });
       await again.close();
     } finally {

@@ -49,7 +49,8 @@ async function releasableProject(test: TestContext) {
     async assertRefused(args: string[], ...problems: RegExp[]): Promise<string> {
       const { code, output } = await run(process.execPath, [SCRIPT, ...args]);
       for (const problem of [...problems, /No release was made\.\n$/]) assert.match(output, problem);
-      assert.deepEqual([code, output.includes('Building')], [1, false]);
+      assert.equal(code, 1);
+      assert.equal(output.includes('Building'), false);
       return output;
     },
   };
@@ -124,7 +125,8 @@ describe('npm run release', () => {
         cwd: tmpdir(),
         encoding: 'utf8',
       });
-      assert.deepEqual([status, stderr.slice(0, 6)], [2, 'Usage:']);
+      assert.equal(status, 2);
+      assert.equal(stderr.slice(0, 6), 'Usage:');
     }
   });
 });

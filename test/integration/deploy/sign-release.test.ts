@@ -68,7 +68,8 @@ describe('signing a release', () => {
       const { status, stderr } = spawnSync(process.execPath, ['deploy/release/sign-release.ts', ...args], {
         env,
       });
-      assert.deepEqual([status, stderr.toString().slice(0, 6)], [2, 'Usage:']);
+      assert.equal(status, 2);
+      assert.equal(stderr.toString().slice(0, 6), 'Usage:');
     }
   });
 
@@ -88,12 +89,14 @@ describe('signing a release', () => {
     for (const name of readdirSync(folder))
       if (name.startsWith('sealgate_') && name !== PACKAGE) rmSync(join(folder, name));
     const good = verify(MAINTAINER);
-    assert.deepEqual([good.status, good.stdout], [0, `${PACKAGE}: OK\n`]);
+    assert.equal(good.status, 0);
+    assert.equal(good.stdout, `${PACKAGE}: OK\n`);
     assert.notEqual(verify('other@example.org').status, 0);
     replacePackage(folder);
     const forged = verify(MAINTAINER);
     assert.match(forged.stderr, /BAD signature/);
-    assert.deepEqual([forged.status, forged.stdout], [1, '']);
+    assert.equal(forged.status, 1);
+    assert.equal(forged.stdout, '');
   });
 
   it('leaves no signature if the key is unknown or a file is refused', () => {
@@ -103,7 +106,9 @@ describe('signing a release', () => {
     appendFileSync(join(folder, DISK), 'changed');
     const changed = sign(folder);
     assert.equal(changed.stderr, `${DISK}: does not match SHA256SUMS\nNothing was signed.\n`);
-    assert.deepEqual([unknown.status, changed.status, signatures(folder)], [1, 1, []]);
+    assert.equal(unknown.status, 1);
+    assert.equal(changed.status, 1);
+    assert.deepEqual(signatures(folder), []);
   });
 });
 

@@ -33,7 +33,8 @@ describe('the workflows', () => {
   it('build a release without secrets, and publish nothing before it is signed', () => {
     const workflow = parse(readFileSync('.github/workflows/release.yml', 'utf8'));
     const { build, sign, ...publishers }: Record<string, Job> = workflow.jobs;
-    assert.deepEqual([workflow.permissions, build!.permissions], [{}, { contents: 'read' }]);
+    assert.deepEqual(workflow.permissions, {});
+    assert.deepEqual(build!.permissions, { contents: 'read' });
     assert.doesNotMatch(JSON.stringify(build), /secrets\.|--trial/);
     assert.match(JSON.stringify(sign), /sign-release\.ts/);
     const waitsForSignature = ({ needs }: Job): boolean =>

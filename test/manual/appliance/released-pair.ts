@@ -165,7 +165,12 @@ describe(`a pair that runs ${RELEASE}`, () => {
     await eventually(async () => (await countIncoming()) === count);
     for (const spoolId of waiting) {
       const { recipients, missing } = await voter.admin.mutate('decisions.replay', { spoolId });
-      assert.deepEqual([missing, recipients.map(({ differences }) => differences)], [[], [[]]], spoolId);
+      assert.deepEqual(missing, [], spoolId);
+      assert.deepEqual(
+        recipients.map(({ differences }) => differences),
+        [[]],
+        spoolId,
+      );
     }
   });
 });

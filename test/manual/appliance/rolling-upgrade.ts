@@ -106,7 +106,9 @@ async function withMail(t: TestContext, doing: () => Promise<void>): Promise<voi
   const flow: MailFlow = JSON.parse(await output);
   t.diagnostic(JSON.stringify(flow));
   assert.ok(flow.triedAgain > 0 && flow.accepted.every((count) => count > 0));
-  assert.deepEqual([flow.lost, flow.refusedForGood, flow.twice], [0, 0, []]);
+  assert.equal(flow.lost, 0);
+  assert.equal(flow.refusedForGood, 0);
+  assert.deepEqual(flow.twice, []);
 }
 
 async function headsAreEqual(): Promise<void> {

@@ -53,14 +53,17 @@ export function eventLogContract(name: string, factory: () => Promise<LogUnderTe
         payload: Buffer.from([0, 255, 10, 13, 34]),
       });
       const { first, last, repeated } = await log.append([event], { expect: { stream, version: 0 } });
-      assert.deepEqual([first, repeated], [last, false]);
+      assert.deepEqual(first, last);
+      assert.equal(repeated, false);
       const [stored] = await all(log.read(first, last));
       assert.ok(stored);
       for (const field of ['id', 'stream', 'kind', 'schema', 'atMs', 'actor', 'reason'] as const) {
         assert.equal(stored[field], event[field]);
       }
       assert.deepEqual(Buffer.from(stored.payload), event.payload);
-      assert.deepEqual([stored.position, stored.version, stored.generation], [first, 1, 1]);
+      assert.deepEqual(stored.position, first);
+      assert.equal(stored.version, 1);
+      assert.equal(stored.generation, 1);
     });
 
     it('chains and signs every event', async () => {

@@ -78,7 +78,9 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
         ['a', 'b'],
       );
       const cut = await two.range({ key: at, end: prefixEnd(at), limit: 3, keysOnly: true });
-      assert.deepEqual([cut.values.length, cut.more, cut.values[0]!.value.length], [3, true, 0]);
+      assert.equal(cut.values.length, 3);
+      assert.equal(cut.more, true);
+      assert.equal(cut.values[0]!.value.length, 0);
       const closed = await two.range({ key: `${at}a`, end: keyAfter(`${at}c`), serializable: false });
       assert.equal(closed.values.length, 3);
       assert.deepEqual((await two.range({ key: `${at}none` })).values, []);
@@ -121,7 +123,8 @@ export function keyValueQuorumContract(name: string, factory: () => Promise<Quor
       assert.ok(head?.type === 'range' && all?.type === 'range');
       assert.equal(toText(head.values[0]!.value), 'y');
       assert.equal(head.values[0]!.modRevision, done.revision);
-      assert.deepEqual([all.values.length, all.more], [1, true]);
+      assert.equal(all.values.length, 1);
+      assert.equal(all.more, true);
     });
 
     it('deletes keys and ranges, and counts them', async () => {

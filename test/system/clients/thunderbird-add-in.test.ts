@@ -360,7 +360,8 @@ describe('the preview', () => {
     await window.typeRecipient('half-typed');
     await window.waitForButton('Sealgate: 1 of 2 encrypted');
     const { headers, typedRecipient } = await window.read();
-    assert.deepEqual([headers[HEADER], typedRecipient], [`previewed; except=${TOM}`, 'half-typed']);
+    assert.equal(headers[HEADER], `previewed; except=${TOM}`);
+    assert.equal(typedRecipient, 'half-typed');
     await window.edit({ cc: '', bcc: TOM });
     await window.waitForButton('Sealgate: 2 of 2 encrypted');
     assert.equal((await window.read()).headers[HEADER], 'previewed');

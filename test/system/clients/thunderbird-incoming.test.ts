@@ -61,7 +61,8 @@ for (const [technology, from] of [
       const delivered = await stage.writeToAlice({ from, technology, sign: true });
       assertStatus(delivered, 'verified');
       const shown = await stage.show(t, delivered);
-      assert.deepEqual([shown.signature, shown.encryption], [null, null]);
+      assert.equal(shown.signature, null);
+      assert.equal(shown.encryption, null);
       assertContent(shown);
     });
 

@@ -57,7 +57,8 @@ describe('the package', () => {
 
   it('can be published with provenance, unlike the checkout', () => {
     const manifest = readJson(installed, 'package.json');
-    assert.deepEqual([manifest.private, readJson('package.json').private], [undefined, true]);
+    assert.equal(manifest.private, undefined);
+    assert.equal(readJson('package.json').private, true);
     assert.equal(manifest.repository.url, 'git+https://git.example/owner/name.git');
   });
 

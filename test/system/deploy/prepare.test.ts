@@ -110,7 +110,8 @@ describe('the launcher', () => {
     };
     for (const [name, change] of Object.entries(changes)) {
       change();
-      assert.deepEqual([await install(), await install()], [INSTALLED, UNCHANGED], name);
+      assert.deepEqual(await install(), INSTALLED, name);
+      assert.deepEqual(await install(), UNCHANGED, name);
     }
   });
 
@@ -160,7 +161,8 @@ describe('the launcher', () => {
     ] as const) {
       const [code, output] = await install(system);
       assert.match(output, sentence);
-      assert.deepEqual([code, existsSync(path('node_modules'))], [1, false]);
+      assert.equal(code, 1);
+      assert.equal(existsSync(path('node_modules')), false);
     }
   });
 

@@ -202,7 +202,8 @@ describe('the approvals page', () => {
     await stage.confirm('Approve all');
     await page.getByRole('button', { name: 'Apply', exact: true }).click();
     await page.getByText('1 change applied.').waitFor();
-    assert.deepEqual([await states('several'), await states('own')], [['used', 'used'], ['used']]);
+    assert.deepEqual(await states('several'), ['used', 'used']);
+    assert.deepEqual(await states('own'), ['used']);
     await stage.fitsWidth('content protection');
     await stage.shot('content protection');
   });

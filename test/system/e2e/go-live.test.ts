@@ -161,7 +161,8 @@ describeInOwnNetwork('going live with the wizard', import.meta.filename, { [HOST
     await sees(`notifications link to https://${HOST}/`);
     await sees('These demo webmail accounts are erased: walter@patient.example.');
     const { findings, problems } = await admin.query<SetupPlan>('setup.plan', { leaveTryOut: true });
-    assert.deepEqual([findings, problems], [[], []]);
+    assert.deepEqual(findings, []);
+    assert.deepEqual(problems, []);
     await look('go-live-review');
     await click('button', 'Apply and end demo mode');
     await page.locator('input[autocomplete=new-password]').first().waitFor();

@@ -79,7 +79,8 @@ it('leads with the share encrypted, and links each figure to its list', async ()
   await page.getByRole('link', { name: 'old.example', exact: true }).click();
   await page.waitForURL(/\/mails\?/);
   const { searchParams } = new URL(page.url());
-  assert.deepEqual([searchParams.get('to'), searchParams.get('left')], ['@old.example', 'unencrypted']);
+  assert.equal(searchParams.get('to'), '@old.example');
+  assert.equal(searchParams.get('left'), 'unencrypted');
   await page.goBack();
 });
 

@@ -37,10 +37,8 @@ describe('the cluster page of a pair', () => {
     await stage.readableInDark('switchover');
     await page.setViewportSize(DESKTOP);
     assert.equal(fake.commands.at(-1)?.name, `switch over to ${second.node}`);
-    assert.deepEqual(
-      [await isOffered(page, 'gw-2', 'Make voter'), await page.getByText('gw-2 is now the voter').count()],
-      [false, 0],
-    );
+    assert.equal(await isOffered(page, 'gw-2', 'Make voter'), false);
+    assert.equal(await page.getByText('gw-2 is now the voter').count(), 0);
     fake.cluster = { ...pair, members: [{ ...first, ...standby }, second] };
     await page.getByText('gw-2 is now the voter').first().waitFor();
   });

@@ -54,7 +54,8 @@ describe('the queue view', () => {
       const [red = 0, green = 0] = (colour.match(/\d+/g) ?? []).map(Number);
       return red > 2 * green;
     };
-    assert.deepEqual([await isRed('Delete'), await isRed('Retry now')], [true, false]);
+    assert.equal(await isRed('Delete'), true);
+    assert.equal(await isRed('Retry now'), false);
     await stage.readableInDark('queue selected');
     await button('Hold').click();
     await page.getByText('Message put on hold').waitFor();

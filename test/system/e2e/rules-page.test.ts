@@ -102,10 +102,8 @@ describe('the policy page', () => {
     assert.match((await hits.getAttribute('href')) ?? '', /^\/mails\?.*rule=Outgoing/);
     await add('Custom rule');
     const actions = page.getByLabel('Action', { exact: true });
-    assert.deepEqual(
-      [await actions.first().inputValue(), await actions.last().inputValue()],
-      ['sign', 'encrypt'],
-    );
+    assert.equal(await actions.first().inputValue(), 'sign');
+    assert.equal(await actions.last().inputValue(), 'encrypt');
     await page.getByLabel('Rule name').fill('Confidential');
     await press('Add condition');
     const condition = page.getByLabel('Condition', { exact: true }).last();
@@ -317,7 +315,8 @@ describe('the policy page', () => {
     await page.getByRole('dialog').getByRole('button', { name: 'Keep my version' }).click();
     await saveDraft();
     const mine = await savedDraft();
-    assert.deepEqual([mine.detachKeys, mine.rules[1]?.disabled], [undefined, undefined]);
+    assert.equal(mine.detachKeys, undefined);
+    assert.equal(mine.rules[1]?.disabled, undefined);
     await flip('Salaries');
     await discard('Discard my changes');
     assert.equal(await toggle('Salaries').isChecked(), true);

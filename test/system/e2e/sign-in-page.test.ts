@@ -69,7 +69,8 @@ describe('signing in to the admin UI', () => {
     await press('I have saved this');
     await page.getByText('Recovery codes: 8').waitFor();
     const { initialPasswordHours, callsPerMinute } = stage.web.deps.models.signIn.settings.policy;
-    assert.deepEqual([initialPasswordHours, callsPerMinute], [48, 3000]);
+    assert.equal(initialPasswordHours, 48);
+    assert.equal(callsPerMinute, 3000);
   });
 
   it('reauthenticates before a dangerous action, and then continues automatically', async () => {

@@ -155,7 +155,8 @@ describe('a past moment, by API and command line', () => {
     );
     const [added] = await json<AuditRow[]>(run('audit', '--kind', 'MailDomainAdded', '--json'));
     const reason = `new (system user anna, as ${userInfo().username})`;
-    assert.deepEqual([added?.actor, added?.reason], ['cli', reason]);
+    assert.equal(added?.actor, 'cli');
+    assert.deepEqual(added?.reason, reason);
   });
 });
 

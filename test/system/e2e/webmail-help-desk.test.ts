@@ -167,7 +167,8 @@ describe('the help desk and a patient without her link', () => {
     await stage.visitor().post('/send-code', { address: mia });
     await waitFor(async () => (await rowsOf({ address: mia, status: 'bounced' })).length === 2);
     const [row] = await rowsOf({ address: mia });
-    assert.deepEqual([row?.notice, row?.sender], [{ purpose: 'code', channel: 'email' }, alice]);
+    assert.deepEqual(row?.notice, { purpose: 'code', channel: 'email' });
+    assert.deepEqual(row?.sender, alice);
     assert.equal((await traceOf(row?.spoolId ?? '')).notice?.message, spoolId);
     const notices = (await traceOf(spoolId)).decision?.recipients[0]?.notices ?? [];
     assert.deepEqual(

@@ -232,7 +232,8 @@ describe('a restore', () => {
       /Sealgate is running on the data folder/,
     );
     const { code, text } = await cli('restore', newest, '--key', keyFile, '--data', folder);
-    assert.deepEqual([code, /is not empty/.test(text)], [1, true]);
+    assert.equal(code, 1);
+    assert.equal(/is not empty/.test(text), true);
   });
 
   it('restores settings, keys, traces and queued mail, but no mail that was already delivered', async (t) => {

@@ -123,7 +123,10 @@ describe('Exchange Online', () => {
   it('is disconnected without leaving anything behind', async () => {
     const ran = runPowerShell(await script('undo'), { switches: ['Finish'], call: tenant.call });
     assert.equal(ran.error, null);
-    assert.deepEqual([tenant.outbound, tenant.inbound, tenant.rules, tenant.sealers], [[], [], [], []]);
+    assert.deepEqual(tenant.outbound, []);
+    assert.deepEqual(tenant.inbound, []);
+    assert.deepEqual(tenant.rules, []);
+    assert.deepEqual(tenant.sealers, []);
     await expectSuccess(sealgate('cloud', 'remove', 'office', ...REASON));
     assert.match(await expectSuccess(sealgate('cloud')), /No cloud mail servers are configured/);
   });

@@ -173,7 +173,8 @@ describe('the return route', () => {
   it('delivers incoming mail to the mailbox', async () => {
     await submit(stage.gateway.outsidePort, { from: BOB, to: [ALICE], mail: mailOf(BOB, ALICE, 'to alice') });
     const mail = await returned('to alice');
-    assert.deepEqual([mail.tenant, mail.recipients], [CONTOSO, [ALICE]]);
+    assert.deepEqual(mail.tenant, CONTOSO);
+    assert.deepEqual(mail.recipients, [ALICE]);
     assert.match(mail.text, new RegExp(`^X-Sealgate-Incoming: ${(await words('contoso')).incoming}\r\n`));
   });
 
@@ -200,7 +201,8 @@ describe('the return route', () => {
     );
     await fromTenant(CONTOSO, '', request);
     const result = await returned('old one');
-    assert.deepEqual([result.tenant, result.recipients], [CONTOSO, [ALICE]]);
+    assert.deepEqual(result.tenant, CONTOSO);
+    assert.deepEqual(result.recipients, [ALICE]);
     assert.match(result.text, /the diagnosis/);
   });
 

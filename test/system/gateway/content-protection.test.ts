@@ -90,7 +90,8 @@ it("reads a delegation's days in the gateway's time zone", async () => {
   const { text } = await gateway.arrival('fay@example.org');
   assert.match(text.replace(/=\r\n/g, '').replace(/\s+/g, ' '), /20 January.*30 January/);
   const [{ fromMs, untilMs }] = await gateway.admin.query('deputies.list');
-  assert.deepEqual([fromMs, untilMs], [Date.UTC(year, 0, 19, 11), Date.UTC(year, 0, 30, 11)]);
+  assert.deepEqual(fromMs, Date.UTC(year, 0, 19, 11));
+  assert.deepEqual(untilMs, Date.UTC(year, 0, 30, 11));
   sealgate('delegates', 'remove', 'fay@example.org', '--reason', reason);
 });
 
@@ -111,7 +112,8 @@ it('needs a second administrator, and then takes exposing procedures out of wild
   const named = await callerWith('named', ['people.addDomain']);
   assert.equal(await wide('one.example'), 200);
   assert.match(sealgate('approvals', 'protect', 'on', '--reason', reason), /^done/);
-  assert.deepEqual([await wide('two.example'), await named('two.example')], [403, 412]);
+  assert.equal(await wide('two.example'), 403);
+  assert.equal(await named('two.example'), 412);
 });
 
 it('appoints exactly the approved delegate, once, and tells the absent user and the operators', async () => {
@@ -193,7 +195,8 @@ it('guards the delivery of passwords, but not harmless parts of the same policy'
 it('binds an approval to a secret without storing it', async () => {
   const entry = { address: 'bob@partner.example', number: '+41791234567', reason };
   const { id, about, isStored } = await approved('sms.setNumber', entry);
-  assert.deepEqual([about.change, isStored], ['  Numbers: bob@partner.example …4567', undefined]);
+  assert.equal(about.change, '  Numbers: bob@partner.example …4567');
+  assert.equal(isStored, undefined);
   assert.equal(await refusalOf(anna, 'approvals.carryOut', { id }), 'not-allowed');
   assert.equal(await refusalOf(anna, 'sms.setNumber', { ...entry, number: '+41799994567' }), 'needs-consent');
   await done(anna, 'sms.setNumber', entry);
@@ -201,7 +204,8 @@ it('binds an approval to a secret without storing it', async () => {
   const file = join(gateway.folder, 'log.jsonl');
   sealgate('audit', 'export', file);
   const found = (text: string) => spawnSync('grep', ['-q', text, file]).status === 0;
-  assert.deepEqual([found('sms.setNumber'), found('791234567')], [true, false]);
+  assert.equal(found('sms.setNumber'), true);
+  assert.equal(found('791234567'), false);
 });
 
 it('approves an uploaded file by its content', async () => {

@@ -292,7 +292,8 @@ describe('a content rule', () => {
         .replace(WORD, 'file'),
     };
     const onRequest = await decisionOf(await submit(gateway.insidePort, request));
-    assert.deepEqual([onRequest.rule, onRequest.end], [RULE, 'hold']);
+    assert.deepEqual(onRequest.rule, RULE);
+    assert.equal(onRequest.end, 'hold');
   });
 
   it('sends an author at most 20 notices per hour', async () => {

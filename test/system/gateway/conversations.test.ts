@@ -98,7 +98,8 @@ it("encrypts replies to and forwards of the sender's own [secure] message, and n
   assert.ok((await send(['Content-Type: message/rfc822'], { body })).isEncrypted);
   assert.ok((await send([], { subject: 'Fwd: Test' })).isEncrypted);
   const plain = await send([threadIndex(randomBytes(22))], { subject: 'Test' });
-  assert.deepEqual([plain.isEncrypted, await isEncrypted(`In-Reply-To: ${plain.id}`)], [false, false]);
+  assert.equal(plain.isEncrypted, false);
+  assert.equal(await isEncrypted(`In-Reply-To: ${plain.id}`), false);
 });
 
 it('encrypts the update of a [secure] meeting, which names only its UID', async () => {

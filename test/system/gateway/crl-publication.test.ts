@@ -105,7 +105,8 @@ describe('the CRL', () => {
       assert.equal((await answer.arrayBuffer()).byteLength, Number(answer.headers.get('content-length')));
       const etag = answer.headers.get('etag') ?? '';
       const again = await fetch(`${base}/crl/internal.crl`, { headers: { 'if-none-match': etag } });
-      assert.deepEqual([again.status, (await again.arrayBuffer()).byteLength], [304, 0]);
+      assert.equal(again.status, 304);
+      assert.equal((await again.arrayBuffer()).byteLength, 0);
       const certificate = await fetch(`${base}/crl/internal.cer`);
       assert.equal(certificate.headers.get('content-type'), 'application/pkix-cert');
       await certificate.arrayBuffer();

@@ -234,5 +234,6 @@ it("does not sign a bounce from one organisation's mail server for the domain of
     await submit(via, { from: '', to: [to], mail });
     return selectorsIn((await gateway.arrival(to)).text).length;
   }
-  assert.deepEqual([await countSignatures(gateway.insidePort), await countSignatures(port)], [2, 0]);
+  assert.equal(await countSignatures(gateway.insidePort), 2);
+  assert.equal(await countSignatures(port), 0);
 });

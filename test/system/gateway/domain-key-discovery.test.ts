@@ -172,7 +172,8 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
     const secret = await send(clinic, ALICE, 'erin@lab.example');
     const isLatest = ({ text }: { text: string }): boolean => text.includes(`<${messages}@test>`);
     const { text } = await clinic.arrival('erin@lab.example', isLatest);
-    assert.deepEqual([/pgp-encrypted/.test(text), text.includes(secret)], [true, false]);
+    assert.equal(/pgp-encrypted/.test(text), true);
+    assert.equal(text.includes(secret), false);
   });
 
   it('holds back mail for a domain whose announced document is unavailable, but not other mail', async () => {

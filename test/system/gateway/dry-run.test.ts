@@ -276,7 +276,8 @@ describe('the dry run shows', () => {
     assert.equal(header.get('Subject'), 'offer');
     assert.equal(header.has('Bcc'), false);
     const decisive = decision?.reasons.at(-1);
-    assert.deepEqual([decisive?.matched, decisive?.when.holds], [true, true]);
+    assert.equal(decisive?.matched, true);
+    assert.equal(decisive?.when.holds, true);
     assert.match(JSON.stringify(decisive?.when), /"saw":"secure"/);
   });
 });

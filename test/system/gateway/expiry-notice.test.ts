@@ -81,5 +81,7 @@ it('notifies the owner once, in the language of the mail domain, and never an ex
   assert.doesNotMatch(JSON.stringify(events.rows), /domain-/, 'nobody has the mailbox of a whole domain');
   const count = (address: string): number =>
     gateway?.delivered.filter(({ recipients }) => recipients.includes(address)).length ?? 0;
-  assert.deepEqual([count(anna), count(carl), count(bob)], [1, 1, 0]);
+  assert.equal(count(anna), 1);
+  assert.equal(count(carl), 1);
+  assert.equal(count(bob), 0);
 });

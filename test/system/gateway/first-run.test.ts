@@ -81,7 +81,8 @@ describe('the built-in rule sets, checked with dry runs', () => {
         version,
       });
       const { draft } = await admin.query<{ draft: { problems: []; gaps: [] } }>('policy.state');
-      assert.deepEqual([draft.problems, draft.gaps], [[], []]);
+      assert.deepEqual(draft.problems, []);
+      assert.deepEqual(draft.gaps, []);
       assert.equal(
         await result({ to: [DEMO_PARTNER, DEMO_PARTNER_PGP, NOBODY, 'carol@example.org'] }),
         `encrypted by smime, signed; encrypted by openpgp, signed; ${plain}; passed on as it is`,
@@ -145,10 +146,11 @@ describe('a first run that stays in demo mode', () => {
     assert.equal(status, 0, said);
     assert.doesNotMatch(readFileSync(file, 'utf8'), /0\.0\.0\.0/);
     const { tryOut, hostname, domains, lines, authority } = await state();
-    assert.deepEqual(
-      [tryOut, hostname, domains.toSorted(), lines, authority.name],
-      [true, given.hostname, ['acme.example', 'example.org'], null, 'Acme Mail CA'],
-    );
+    assert.equal(tryOut, true);
+    assert.deepEqual(hostname, given.hostname);
+    assert.deepEqual(domains.toSorted(), ['acme.example', 'example.org']);
+    assert.equal(lines, null);
+    assert.equal(authority.name, 'Acme Mail CA');
     await admin.mutate('mailbox.clear', {});
     await admin.mutate('setup.sendTestMail', { sender: 'alice@example.org', recipient: DEMO_PARTNER });
     const { signature, signerIssuer } = await read();
@@ -195,7 +197,8 @@ describe('a first run that stays in demo mode', () => {
       /built-in webmail|builtIn/,
     );
     const taken = await planFor({ webmail: { kind: 'upload', port: other.port } });
-    assert.deepEqual([taken.status, /Another program/.test(taken.said)], [1, true], taken.said);
+    assert.equal(taken.status, 1, taken.said);
+    assert.equal(/Another program/.test(taken.said), true, taken.said);
     assert.match((await planFor({ webmail: { kind: 'acme' } })).said, /agreesToTerms/);
     assert.match((await planFor({ rules: { book: 'where-possible' } })).said, /either encryption or rules/);
   });

@@ -189,7 +189,9 @@ describe('trust on first use', () => {
     assert.match(await replyRead(partnerCa, 'sam', sam), /the secret/);
     assert.deepEqual(await receive(sam, signed), [UNKNOWN, undefined]);
     const { key } = await accepted(sam);
-    assert.deepEqual([key.isTrustedOnFirstUse, key.usable, key.trust], [true, true, 'undecided']);
+    assert.equal(key.isTrustedOnFirstUse, true);
+    assert.equal(key.usable, true);
+    assert.equal(key.trust, 'undecided');
   });
 
   it('accepts a renewal with the same key', async () => {
@@ -274,6 +276,7 @@ describe('trust on first use', () => {
     );
     const tom = `tom@${DOMAIN}`;
     assert.deepEqual(await receive(tom, smime(partnerCa, 'tom', tom)), [UNKNOWN, undefined]);
-    assert.deepEqual([await isReadable(tom), await isReadable(pia)], [true, false]);
+    assert.equal(await isReadable(tom), true);
+    assert.equal(await isReadable(pia), false);
   });
 });

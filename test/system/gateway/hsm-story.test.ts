@@ -76,7 +76,8 @@ describe('a user whose signing key is in an HSM', () => {
     const detailsOf = () =>
       Promise.all(rows.map(({ id }) => gateway.admin.query<CertificateDetail>('certificates.get', { id })));
     const staying = (await detailsOf()).filter(({ exports }) => !exports.includes('p12'));
-    assert.deepEqual([rows.length, staying.length], [2, 1]);
+    assert.equal(rows.length, 2);
+    assert.equal(staying.length, 1);
     const asked = { id: staying[0]?.id, password: 'seven green pianos on a hill', reason };
     await assert.rejects(gateway.admin.mutate('certificates.exportPrivate', asked), /is stored in the HSM/);
     assert.doesNotMatch(JSON.stringify(await detailsOf()), /PrivateKeyExported/);

@@ -206,7 +206,8 @@ describe('a PEM file', () => {
     certificate('tina', { addresses: ['tina@example.org'] });
     const key = partner.run(['rsa', '-in', 'tina.key', '-traditional']);
     const { entries } = await importFile('tina.key', key);
-    assert.deepEqual([entries[0]?.outcome, entries.length], ['refused', 1]);
+    assert.equal(entries[0]?.outcome, 'refused');
+    assert.equal(entries.length, 1);
     assert.match(entries[0]?.note ?? '', /certificate is unknown. Import the certificate first/);
     await importFile('tina.pem', partner.run(['x509', '-in', 'tina.pem']));
     assert.deepEqual(outcomes(await importFile('tina.key', key), 'private-key'), [
@@ -273,7 +274,8 @@ describe('an OpenPGP file', () => {
     const primary = /^fpr:+([0-9A-F]+)/m.exec(fingerprints)?.[1] ?? '';
     for (const usage of ['sign', 'encr']) gnupg.run(['--quick-add-key', primary, 'default', usage, '1y']);
     const { entries } = await importFile('hugo.gpg', gnupg.run(['--export-secret-subkeys', address]));
-    assert.deepEqual([entries[0]?.outcome, entries[0]?.note], ['imported', '']);
+    assert.equal(entries[0]?.outcome, 'imported');
+    assert.equal(entries[0]?.note, '');
     assert.match(await openPgpSignerOf(address), new RegExp(`GOODSIG \\S+ <?${address}`));
     await opensOpenPgp(address, address);
   });

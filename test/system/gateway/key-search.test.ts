@@ -246,7 +246,8 @@ describe('an external user whose OpenPGP key is in use', () => {
     const good = revoker.run(['--armor', '--export', rita]);
     const file = { fileName: 'rita.asc', base64: good.toString('base64'), reason: 'compared' };
     const { entries } = await gateway.admin.mutate<ImportReport>('certificates.import', file);
-    assert.deepEqual([entries[0]?.outcome, entries[0]?.note], ['imported', '']);
+    assert.equal(entries[0]?.outcome, 'imported');
+    assert.equal(entries[0]?.note, '');
     const detail = (): Promise<{ revoked: boolean; history: { reason: string }[] }> =>
       gateway.admin.query('certificates.get', { id: entries[0]?.id });
     await until(
@@ -268,7 +269,9 @@ describe('an external user whose OpenPGP key is in use', () => {
       return (await gateway.admin.mutate<ImportReport>('certificates.import', file)).entries[0];
     };
     const entry = await imported(limited);
-    assert.deepEqual([entry?.outcome, entry?.revoked, entry?.about?.addresses], ['imported', true, [lena]]);
+    assert.equal(entry?.outcome, 'imported');
+    assert.equal(entry?.revoked, true);
+    assert.deepEqual(entry?.about?.addresses, [lena]);
     assert.equal(
       (await gateway.admin.query<{ revoked: boolean }>('certificates.get', { id: entry?.id })).revoked,
       true,

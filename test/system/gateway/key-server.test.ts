@@ -60,7 +60,8 @@ describe('the key server of a gateway', () => {
   it("serves an internal user's key, and nothing else", async () => {
     const directory = `${server}/.well-known/openpgpkey/example.org`;
     const key = await fetch(`${directory}/hu/${wkdName('alice')}?l=alice`);
-    assert.deepEqual([key.status, key.headers.get('content-type')], [200, 'application/octet-stream']);
+    assert.equal(key.status, 200);
+    assert.equal(key.headers.get('content-type'), 'application/octet-stream');
     assert.ok((await key.arrayBuffer()).byteLength > 300);
     assert.equal((await fetch(`${directory}/policy`)).status, 200);
     const paths = [
@@ -71,7 +72,8 @@ describe('the key server of a gateway', () => {
     ];
     for (const path of paths) {
       const answer = await fetch(`${directory}/${path}`);
-      assert.deepEqual([answer.status, await answer.text()], [404, 'Not found.\n'], path);
+      assert.equal(answer.status, 404, path);
+      assert.equal(await answer.text(), 'Not found.\n', path);
     }
   });
 });

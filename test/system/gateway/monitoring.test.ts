@@ -127,7 +127,8 @@ it('sends a test to syslog', async () => {
   });
   assert.match(await sealgate('alarms', 'test', 'siem'), /^sent/);
   const { id, priority } = await logs.message('"event":"test"');
-  assert.deepEqual([id, priority], ['alarm', 'mail.notice']);
+  assert.equal(id, 'alarm');
+  assert.equal(priority, 'mail.notice');
 });
 
 it('counts the message in metrics that promtool accepts, and in the charts', async () => {

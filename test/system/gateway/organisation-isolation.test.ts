@@ -464,7 +464,10 @@ it("lets colleagues see and approve their own organisation's requests", async ()
   const request = await draft(tina, TOWN_RULES.slice(1));
   assert.equal((await call(tina, 'policy.publish', request)).error?.data.refusal, 'needs-consent');
   const [own, ...others] = await good<Row[]>(tina, 'approvals.list');
-  assert.deepEqual([own?.state, own?.mayApprove, own?.organisation, others], ['waiting', false, 'town', []]);
+  assert.equal(own?.state, 'waiting');
+  assert.equal(own?.mayApprove, false);
+  assert.equal(own?.organisation, 'town');
+  assert.deepEqual(others, []);
   const decision = { id: own!.id, decision: 'approve', reason };
   assert.match((await call(tina, 'approvals.decide', decision)).error?.message ?? '', /your own request/);
   assert.equal((await call(harry, 'approvals.decide', decision)).status, 404);

@@ -147,7 +147,8 @@ describe('two organisations on one gateway', () => {
     assert.doesNotMatch(atHospital.text, /^X-Town:/m);
     assert.match(atTown.text, /^X-Town: yes\r$/m);
     assert.doesNotMatch(atTown.text, /^X-Hospital:/m);
-    assert.deepEqual([atHospital.recipients, atTown.recipients], [[nurse], [clerk]]);
+    assert.deepEqual(atHospital.recipients, [nurse]);
+    assert.deepEqual(atTown.recipients, [clerk]);
     const [seen] = await decided(town, 'both');
     assert.deepEqual(seen?.recipients, [clerk]);
     assert.deepEqual(
@@ -174,9 +175,10 @@ describe('two organisations on one gateway', () => {
       () => 'the decision was not recorded',
     );
     const { recipients, groups } = await compare();
+    assert.equal(recipients, 1);
     assert.deepEqual(
-      [recipients, groups.flatMap(({ examples }) => examples.map((example) => example.recipient))],
-      [1, [clerk]],
+      groups.flatMap(({ examples }) => examples.map((example) => example.recipient)),
+      [clerk],
     );
     await assert.rejects(compare({ organisation: 'first' }), isNotThere);
     await assert.rejects(town.query('decisions.hits', { organisation: 'first' }), isNotThere);
@@ -279,7 +281,8 @@ describe('two organisations on one gateway', () => {
     await gateway.admin.mutate('people.addDomain', { domain: 'school.example', organisation: 'school' });
     const rows = await gateway.admin.query<OrganisationRow[]>('organisations.list');
     const school = rows.find(({ name }) => name === 'school');
-    assert.deepEqual([school?.ownRules, school?.readElsewhere], [true, []]);
+    assert.equal(school?.ownRules, true);
+    assert.deepEqual(school?.readElsewhere, []);
     const { published } = await gateway.admin.query<{ published: { source: string } }>('policy.state', {
       organisation: 'school',
     });

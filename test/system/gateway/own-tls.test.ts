@@ -136,7 +136,9 @@ describe('STARTTLS with a certificate from the internal CA', () => {
     assert.ok(certificate.publicKey.equals(key));
     const id = `smime/${certificate.fingerprint256.replaceAll(':', '').toLowerCase()}`;
     const known = await gateway.admin.query<CertificateRow>('certificates.get', { id });
-    assert.deepEqual([known.kind, known.origin, known.usage], ['own', 'own-ca', []]);
+    assert.equal(known.kind, 'own');
+    assert.equal(known.origin, 'own-ca');
+    assert.deepEqual(known.usage, []);
   });
 
   it('keeps its certificate across a restart', async () => {

@@ -193,10 +193,9 @@ describe("an external user's capabilities", () => {
     await choose(bob, 'strong');
     await choose(carol, 'compatible');
     const [strong] = (await detailOf(bob)).abilities;
-    assert.deepEqual(
-      [strong?.content, strong?.keyTransport, strong?.signature],
-      ['AES-256-GCM', 'rsa-oaep-sha256', 'pss'],
-    );
+    assert.equal(strong?.content, 'AES-256-GCM');
+    assert.equal(strong?.keyTransport, 'rsa-oaep-sha256');
+    assert.equal(strong?.signature, 'pss');
     const toBob = await mailTo(bob.address);
     assert.match(toBob.text, /smime-type=authEnveloped-data/);
     assert.match(opened(bob, toBob), /the plan/);

@@ -248,7 +248,8 @@ describe("an external user's reply", () => {
     const first = await send('The first.');
     const second = await send('The second.');
     await limitTo(30);
-    assert.deepEqual([first.status, second.status], [303, 429]);
+    assert.equal(first.status, 303);
+    assert.equal(second.status, 429);
     assert.match(await second.text(), /allowed per hour[\s\S]*The second\./);
   });
 

@@ -144,7 +144,8 @@ describe('a proof of delivery', () => {
   it('states what the recipient’s server accepted, and names no Bcc recipient', async () => {
     const { id, mail, spoolId } = await send('{proof} Merger', [`bob@${PARTNER}`, `secret@${PARTNER}`]);
     const [bob, secret, ...others] = await awaitProofs(id);
-    assert.deepEqual([secret?.statement.recipient, others], [`secret@${PARTNER}`, []]);
+    assert.equal(secret?.statement.recipient, `secret@${PARTNER}`);
+    assert.deepEqual(others, []);
     assert.partialDeepStrictEqual(bob!.statement, {
       recipient: `bob@${PARTNER}`,
       message: {
@@ -222,7 +223,8 @@ describe('a proof of delivery', () => {
     const path = await messagePath(visitor, extractMessageLink(await gateway.arrival(mia)));
     assert.match(await (await visitor.get(path)).text(), /Diagnosis/);
     const [{ statement: opened, pdf }] = (await awaitProofs(id, 2)) as [ReceivedProof];
-    assert.deepEqual([opened.recipient, opened.message], [mia, stored!.statement.message]);
+    assert.deepEqual(opened.recipient, mia);
+    assert.deepEqual(opened.message, stored!.statement.message);
     assert.ok(opened.delivery.kind === 'webmail' && opened.delivery.firstOpenedAt! >= beforeOpening);
     assert.deepEqual(opened.delivery.signInMethods, ['password']);
     assert.match(readPages(pdf), /Signed in with Password.*may have known the password/);
@@ -247,7 +249,8 @@ describe('a proof of delivery', () => {
     relay.script = { on: (line) => (line.includes('typo@') ? '550 5.1.1 unknown' : undefined) };
     await expectSuccess(run('queue', 'retry', '--domain', 'relayed.example', '--reason', 'test'));
     const [{ statement }, ...others] = (await awaitProofs(id)) as [ReceivedProof, ...ReceivedProof[]];
-    assert.deepEqual([statement.recipient, others], [to[0], []]);
+    assert.deepEqual(statement.recipient, to[0]);
+    assert.deepEqual(others, []);
     assert.ok(statement.delivery.kind === 'webmail');
     assert.ok(statement.delivery.storedAt! < retriedAt);
     assert.ok(statement.delivery.notification!.acceptedAt >= retriedAt);

@@ -76,7 +76,9 @@ const standIn = async (client = gateway.admin) =>
 
 it('starts with the shipped roots, which stay out of the certificate list', async () => {
   const { enabled, origin, roots } = await store();
-  assert.deepEqual([enabled, origin.kind, roots.length], [true, 'snapshot', shipped.length]);
+  assert.equal(enabled, true);
+  assert.equal(origin.kind, 'snapshot');
+  assert.deepEqual(roots.length, shipped.length);
   assert.doesNotMatch(await expectSuccess(run('certs', 'list')), /GlobalSign/);
   assert.doesNotMatch(await expectSuccess(run('certs', 'expiring', '--days', '3000')), /GlobalSign/);
   assert.equal(await isSignatureValid(), false);
@@ -91,7 +93,8 @@ it('rejects a truncated list, previews a complete one, and trusts its new root',
     '--reason',
     'test',
   );
-  assert.deepEqual([short.code, /may be truncated/.test(short.out)], [1, true]);
+  assert.equal(short.code, 1);
+  assert.equal(/may be truncated/.test(short.out), true);
   const file = saved('roots.csv', ccadbReport(...shipped, { certificate: publicCa.root }));
   assert.match(
     await expectSuccess(run('roots', 'update', file, '--dry-run')),
@@ -174,7 +177,8 @@ it('downloads the list over HTTPS only, and keeps the distrust', async (t) => {
     await expectSuccess(run('roots', 'update', '--reason', 'test')),
     /^~ changed .*distrust after 2030-01-31/,
   );
-  assert.deepEqual([(await store()).origin.kind, (await standIn())?.state], ['download', 'distrusted']);
+  assert.equal((await store()).origin.kind, 'download');
+  assert.equal((await standIn())?.state, 'distrusted');
 });
 
 it('updates the list, approves a root and trusts an imported CA in the browser', async (t) => {

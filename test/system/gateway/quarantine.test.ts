@@ -114,7 +114,9 @@ describe('a message that waits for a key', () => {
     await keyArrives(eva);
     await arrived('waits', eva);
     await waitForQuarantineSize(1);
-    assert.deepEqual([arrivals('waits', eva), arrivals('waits', fred), arrivals('waits', byHand)], [1, 1, 0]);
+    assert.equal(arrivals('waits', eva), 1);
+    assert.equal(arrivals('waits', fred), 1);
+    assert.equal(arrivals('waits', byHand), 0);
   });
 
   it('can be deleted by an administrator while it still waits', async () => {
@@ -183,7 +185,8 @@ describe('a spooled file that cannot be read', () => {
     const rows = await waitForQuarantineSize(2);
     const known = rows.find((row) => row.spoolId === header.spoolId);
     assert.match(known?.reason ?? '', /damaged/);
-    assert.deepEqual([known?.sender, known?.recipients], [alice, ['gina@partner.example']]);
+    assert.deepEqual(known?.sender, alice);
+    assert.deepEqual(known?.recipients, ['gina@partner.example']);
     assert.deepEqual(readdirSync(gateway.layout.spoolReady), []);
     assert.deepEqual(readFileSync(join(gateway.layout.spoolQuarantine, `${known?.holdId}.sgf`)), flipped);
     const { alarms } = await gateway.admin.query<{ alarms: Alert[] }>('status.overview');

@@ -158,7 +158,8 @@ describe('the queue commands', () => {
     const queueId = rows[0]?.queueId ?? '';
     assert.deepEqual(domains[0]?.ages, [1, 0, 0, 0]);
     const [summary] = await gateway.admin.mutate<PartSummary[]>('mails.summaries', { ids: [queueId] });
-    assert.deepEqual([summary?.direction, summary?.rules], ['outbound', ['all']]);
+    assert.equal(summary?.direction, 'outbound');
+    assert.deepEqual(summary?.rules, ['all']);
     const act = (name: string, ...queueIds: string[]): Promise<ActionResult[]> =>
       gateway.admin.mutate('queue.actOnQueued', { act: name, queueIds });
     assert.deepEqual(

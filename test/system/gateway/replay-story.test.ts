@@ -152,9 +152,13 @@ describe('past decisions', () => {
     const compare = (request: object = {}): Promise<DraftComparison> =>
       gateway.admin.mutate<DraftComparison>('decisions.compare', request);
     const first = await compare();
-    assert.deepEqual([first.mails, first.recipients, first.changed], [4, 4, 1]);
+    assert.equal(first.mails, 4);
+    assert.equal(first.recipients, 4);
+    assert.equal(first.changed, 1);
     const [group] = first.groups;
-    assert.deepEqual([group?.effect, group?.from.rule, group?.to.rule], ['back-to-sender', 'third', 'stop']);
+    assert.equal(group?.effect, 'back-to-sender');
+    assert.equal(group?.from.rule, 'third');
+    assert.equal(group?.to.rule, 'stop');
     assert.equal(group?.examples[0]?.spoolId, ids.get('canary-three {geheim}'));
     // No rule read this field when those messages were decided.
     assert.deepEqual(first.unknown, [{ asked: 'x-project', recipients: 3 }]);
@@ -162,7 +166,9 @@ describe('past decisions', () => {
     await send('canary-five', 'X-Project: blue\r\n');
     await replayed('canary-five');
     const second = await compare({ mailsMax: 1 });
-    assert.deepEqual([second.mails, second.changed, second.unknown], [1, 1, []]);
+    assert.equal(second.mails, 1);
+    assert.equal(second.changed, 1);
+    assert.deepEqual(second.unknown, []);
     assert.equal(second.groups[0]?.to.rule, 'project');
   });
 

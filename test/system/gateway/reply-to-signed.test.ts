@@ -173,7 +173,9 @@ describe('a second certificate for an external user who already has one', () => 
     assert.match(trusted.decrypted('ben', (await answerTo(ben)).raw), /the answer/);
     assert.deepEqual(await undecided(), { count: 1, address: ben });
     // The list shows which of the two is in use and which awaits a decision.
-    assert.deepEqual([first?.usable, second?.usable, second?.trust], [true, false, 'undecided']);
+    assert.equal(first?.usable, true);
+    assert.equal(second?.usable, false);
+    assert.equal(second?.trust, 'undecided');
     await trust(second?.id);
     assert.ok((await rowsOf(ben)).find(({ id }) => id === second?.id)?.usable);
     assert.match(trusted.decrypted('ben-new', (await answerTo(ben)).raw), /the answer/);
@@ -229,7 +231,8 @@ describe('the reply to a message signed with OpenPGP', () => {
       const mail = signedMail(partner, address, `pgp-${key}`, key);
       await submit(gateway.outsidePort, { from: address, to: [alice], mail });
       const [row] = await kept(address);
-      assert.deepEqual([row?.origin, row?.trust], ['mail', 'undecided']);
+      assert.equal(row?.origin, 'mail');
+      assert.equal(row?.trust, 'undecided');
       assert.equal(row?.isAutocrypt, key === 'header' ? true : undefined);
       assert.deepEqual(await undecided(), { count: 1, address });
       await trust(row?.id);

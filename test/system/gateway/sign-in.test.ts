@@ -165,7 +165,8 @@ describe('signing in to a gateway', () => {
     const second = await visitProvider(client, page, 'u-1');
     const finish = async (back: object) => (await keeping(client, 'session.finishAtProvider', back)).kind;
     assert.equal(await finish({ ticket: second.ticket, query: first.query }), 'failed');
-    assert.deepEqual([await finish(first), await finish(first)], ['signed-in', 'failed']);
+    assert.equal(await finish(first), 'signed-in');
+    assert.equal(await finish(first), 'failed');
     const elsewhere = await client.mutate('session.beginAtProvider', { page: 'https://elsewhere.example' });
     assert.deepEqual(elsewhere.data, { kind: 'other-page' });
   });
@@ -190,7 +191,8 @@ describe('signing in to a gateway', () => {
       60_000,
       () => gateway.output(),
     );
-    assert.deepEqual([await nameOf(client), await useToken()], ['otto', 200]);
+    assert.equal(await nameOf(client), 'otto');
+    assert.equal(await useToken(), 200);
     provider.disabled.add('u-1');
     await gateway.stop();
     await gateway.start();

@@ -100,7 +100,8 @@ describe('the signature of a message', () => {
 
   it('is added to out-of-office replies and read receipts, which are routed like ordinary mail', async () => {
     const away = await sent('', [`From: ${alice}`, 'Auto-Submitted: auto-replied']);
-    assert.deepEqual([away.sender, signer(away)], ['', alice]);
+    assert.equal(away.sender, '');
+    assert.deepEqual(signer(away), alice);
     const type = 'Content-Type: multipart/report; report-type=disposition-notification; boundary=r';
     const parts =
       '--r\r\n\r\nread\r\n--r\r\nContent-Type: message/disposition-notification\r\n\r\na: b\r\n--r--';

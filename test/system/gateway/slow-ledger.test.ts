@@ -50,5 +50,6 @@ it('keys and protect log one line each, and start once the ledger is there', asy
     WITHIN_MS,
     () => output,
   );
-  assert.deepEqual([hasEnded(), waits()], [false, 2], output);
+  assert.equal(hasEnded(), false, output);
+  assert.equal(waits(), 2, output);
 });

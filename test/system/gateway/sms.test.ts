@@ -265,7 +265,8 @@ describe('SMS', () => {
     );
     await expectSuccess(run('sms', 'test', MIA));
     const mail = await stage.gateway.arrival('41791234567@sms.example.net');
-    assert.deepEqual([mail.sender, extractSubject(mail)], ['sms@example.org', 'key abc']);
+    assert.equal(mail.sender, 'sms@example.org');
+    assert.equal(extractSubject(mail), 'key abc');
     assert.match(mail.text, /\r\n\r\nTest message from \S+\r\n$/);
   });
 

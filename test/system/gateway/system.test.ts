@@ -58,7 +58,8 @@ describe('the supervisor', () => {
     assert.equal(readFileSync(gateway.settingsFile, 'utf8'), text);
     assert.ok(await isListening({ host: '127.0.0.1', port: gateway.insidePort }));
     assert.ok(!(await isListening({ host: '127.0.0.1', port })));
-    assert.deepEqual([pidOf('ledger'), pidOf('web')], [ledger, web]);
+    assert.deepEqual(pidOf('ledger'), ledger);
+    assert.deepEqual(pidOf('web'), web);
   });
 });
 

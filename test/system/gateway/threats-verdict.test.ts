@@ -36,7 +36,8 @@ const problemOf = (mail: CapturedMail): string =>
 
 async function assertVerdict(mail: HostileMail, status: string, problem: string): Promise<void> {
   const arrived = await stage.incoming(mail);
-  assert.deepEqual([statusOf(arrived), problemOf(arrived)], [status, problem], arrived.text);
+  assert.deepEqual(statusOf(arrived), status, arrived.text);
+  assert.deepEqual(problemOf(arrived), problem, arrived.text);
 }
 
 describe('the signer and the From address', () => {

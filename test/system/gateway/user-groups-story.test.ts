@@ -284,10 +284,8 @@ describe('a directory that is queried on demand', () => {
     );
     assert.ok(!gateway.delivered.some(({ text }) => text.includes('Subject: in doubt')));
     const output = await sealgate('people', 'show', 'zoe@example.org');
-    assert.deepEqual(
-      [output.code, /incomplete: no response from the directory Office/.test(output.out)],
-      [1, true],
-    );
+    assert.equal(output.code, 1);
+    assert.equal(/incomplete: no response from the directory Office/.test(output.out), true);
     await set(slapd.url, {});
     const arrived = await gateway.arrival(bob, ({ text }) => text.includes('Subject: in doubt'));
     assert.match(arrived.text, /smime-type=enveloped-data/);

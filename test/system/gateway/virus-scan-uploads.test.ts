@@ -54,7 +54,8 @@ async function isStopped(recipient: string): Promise<void> {
   const listQuarantined = (): Promise<QuarantineRow[]> => stage.gateway.admin.query('queue.held');
   await until(async () => (await listQuarantined()).length > 0, WAIT_MS, stage.gateway.output);
   const [{ holdId, recipients, reason }] = (await listQuarantined()) as [QuarantineRow];
-  assert.deepEqual([recipients, reason], [[recipient], `virus-found: ${VIRUS_NAME}`]);
+  assert.deepEqual(recipients, [recipient]);
+  assert.equal(reason, `virus-found: ${VIRUS_NAME}`);
   assert.ok(!stage.gateway.delivered.some(({ text }) => text.includes('a.exe')));
   await stage.gateway.admin.mutate('queue.drop', { holdId, reason: 'test' });
 }

@@ -178,7 +178,8 @@ describe('the scan action', () => {
       `Content-Type: message/rfc822\r\n\r\n${message(bob, alice, 'old', encrypted(VIRUS))}`,
     );
     const row = await onlyQuarantined();
-    assert.deepEqual([row.rule, row.reason], ['(virus found)', `virus-found: ${VIRUS_NAME}`]);
+    assert.equal(row.rule, '(virus found)');
+    assert.equal(row.reason, `virus-found: ${VIRUS_NAME}`);
     await drop(row);
   });
 

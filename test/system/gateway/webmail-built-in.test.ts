@@ -61,7 +61,8 @@ describe('built-in webmail', () => {
     const out = await sealgate('webmail', 'enable', ...listener, '--url', 'https://mail.example.org/');
     assert.match(out, /listens on 127\.0\.0\.1:\d+\nnext: give it a TLS certificate/);
     const [server] = await serversInSync(gateway, [BUILT_IN]);
-    assert.deepEqual([server?.isBuiltIn, server?.host], [true, '127.0.0.1']);
+    assert.equal(server?.isBuiltIn, true);
+    assert.equal(server?.host, '127.0.0.1');
     await openMailbox(gateway, url, 'The contract');
     await readInbox(url, 'The contract');
     assert.doesNotMatch(gateway.output(), /SGW1/);

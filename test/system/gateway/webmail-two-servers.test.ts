@@ -191,6 +191,7 @@ describe('two webmail servers of a gateway', () => {
       posts('.sgf').length === 0 &&
       [spoolReady, queueReady].every((folder) => readdirSync(folder).length === 0);
     await soon(() => arrived('Marked') > 0 && isDone());
-    assert.deepEqual([arrived('Fetched'), arrived('Marked')], [1, 1]);
+    assert.equal(arrived('Fetched'), 1);
+    assert.equal(arrived('Marked'), 1);
   });
 });

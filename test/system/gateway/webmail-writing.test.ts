@@ -116,7 +116,8 @@ describe('writing in webmail', () => {
       subject: 'To both',
       message: 'Hello.',
     });
-    assert.deepEqual([all.form.getAll('to'), all.form.getAll('cc')], [[alice], ['bob@example.org']]);
+    assert.deepEqual(all.form.getAll('to'), [alice]);
+    assert.deepEqual(all.form.getAll('cc'), ['bob@example.org']);
     assert.equal((await visitor.post(all.action, all.form)).status, 303);
     assert.match((await arrived('To both')).text, /^Cc: <bob@example\.org>/m);
 

@@ -39,7 +39,8 @@ describe('data in log format 1', () => {
       );
       assert.ok(policy.published.book.rules.some((rule) => rule.name === 'Outgoing'));
       const roots = await gateway.admin.query<PublicRootStore>('publicRoots.list');
-      assert.deepEqual([roots.enabled, roots.isSetUp], [false, false], 'public roots are only offered');
+      assert.equal(roots.enabled, false, 'public roots are only offered');
+      assert.equal(roots.isSetUp, false, 'public roots are only offered');
       assert.ok(roots.roots.length > 0);
     } finally {
       await gateway.remove();

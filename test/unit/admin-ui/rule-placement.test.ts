@@ -47,7 +47,8 @@ it('keeps a connection rule for one client ahead of a new rule for its network',
     assert.equal(findInsertPosition(all, [single, {}]), 1);
     assert.equal(findInsertPosition(single, [all, {}]), 0);
     assert.equal(findInsertPosition({ peers: [other] }, [single, {}]), 0);
-    assert.deepEqual([shadows(all, single), shadows(single, all)], [true, false]);
+    assert.equal(shadows(all, single), true);
+    assert.equal(shadows(single, all), false);
   }
   assert.ok(!shadows({ peers: ['0.0.0.0/0'] }, { peers: ['::1'] }));
   assert.equal(findInsertPosition({ listeners: ['outside'] }, [{ peers: ['192.0.2.17'] }, {}]), 1);

@@ -222,7 +222,8 @@ describe('a scrub', () => {
       const hash = sha256Digest(canonical);
       await db.put(eventKey(17n), buildRecord(canonical, hash, mallory.sign(hash)));
     });
-    assert.deepEqual([position, /not signed/.test(reason)], [17n, true]);
+    assert.equal(position, 17n);
+    assert.equal(/not signed/.test(reason), true);
   });
 
   it('reports an event that was removed, altered or dropped from an index', async () => {
@@ -235,7 +236,8 @@ describe('a scrub', () => {
     });
     assert.ok(altered.position === 9n || altered.position === 10n);
     const lost = await tamper((db, events) => db.del(idKey(events[20]!.id)));
-    assert.deepEqual([lost.position, /indexes/.test(lost.reason)], [21n, true]);
+    assert.equal(lost.position, 21n);
+    assert.equal(/indexes/.test(lost.reason), true);
   });
 
   it('agrees with the check at open on the first of several damaged events', async () => {
@@ -265,7 +267,8 @@ describe('a scrub', () => {
       bad[600]! ^= 1;
       await writeFile(path, bad);
       const { damage, repaired } = await log.scrub({ throttled: false });
-      assert.deepEqual([damage, /slot 2/.test(repaired)], [null, true]);
+      assert.equal(damage, null);
+      assert.equal(/slot 2/.test(repaired), true);
       assert.equal((await log.scrub({ throttled: false })).repaired, '');
       await log.append([draft('thing/1')], { expect: 'any' });
     }));

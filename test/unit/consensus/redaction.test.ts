@@ -59,10 +59,11 @@ describe('a redaction', () => {
     assert.deepEqual(events.map(proof), originals.map(proof));
     assert.deepEqual(events[1], originals[1]);
     const { stream, actor, reason, id, redacted } = events[0]!;
-    assert.deepEqual(
-      [stream, actor, reason, id, redacted],
-      [`person/${GONE}`, `partner/${GONE}`, `asked by ${GONE}`, 'redacted-1', 5n],
-    );
+    assert.equal(stream, `person/${GONE}`);
+    assert.equal(actor, `partner/${GONE}`);
+    assert.equal(reason, `asked by ${GONE}`);
+    assert.equal(id, 'redacted-1');
+    assert.equal(redacted, 5n);
     assert.equal(text(events[2]), JSON.stringify({ members: [GONE, BRAM, GONE] }));
     assert.equal(await redactLog(log, changes), null);
     assert.equal(await problem(), undefined);
@@ -77,7 +78,8 @@ describe('a redaction', () => {
     await redactEvents({ log, append, assertAllowed() {} }, pseudonymise(originals, ANNA, GONE), META);
     const positions = async (address: string) =>
       (await all(log.readStream(`person/${address}`))).map(({ position }) => position);
-    assert.deepEqual([await positions(GONE), await positions(ANNA)], [[1n, 4n], [6n]]);
+    assert.deepEqual(await positions(GONE), [1n, 4n]);
+    assert.deepEqual(await positions(ANNA), [6n]);
   });
 
   it('can be applied twice to one event, but never undoes another', async () => {
@@ -125,7 +127,8 @@ describe('a redaction', () => {
     await reading;
     assert.ok((await all(log.readStream('redactions'))).length > 1);
     assert.equal((await all(log.readStream(`person/${GONE}`))).length, 1202);
-    assert.deepEqual([await scrubbing, log.status().reason], [undefined, '']);
+    assert.equal(await scrubbing, undefined);
+    assert.equal(log.status().reason, '');
   });
 
   it('leaves nothing in the files, and loses nothing that is written meanwhile', async () => {
@@ -180,7 +183,8 @@ describe('a redaction', () => {
     await target.close();
     await log.close();
     log = await openLog(join(folder, 'restored'));
-    assert.deepEqual([log.lastRedaction(), await problem()], [5n, undefined]);
+    assert.equal(log.lastRedaction(), 5n);
+    assert.equal(await problem(), undefined);
   });
 
   const forged = { payload: Buffer.from('{}') };

@@ -38,6 +38,7 @@ it('attributes an earlier upload to an organisation only if no other had an acco
 it('forbids unencrypted mail from the organisations whose upload it may have been', () => {
   const models = afterOldUpload('clerk@town.example', 'ward@clinic.example');
   const { methods, isKeyKnown } = checkUnattributedUpload(models, 'mia@client.example', 'clinic');
-  assert.deepEqual([methods, isKeyKnown], [['openpgp'], true]);
+  assert.deepEqual(methods, ['openpgp']);
+  assert.equal(isKeyKnown, true);
   assert.equal(checkUnattributedUpload(models, 'mia@client.example', 'school'), undefined);
 });

@@ -8,7 +8,8 @@ describe('the command line of the test runner', () => {
   it('selects the unit tests, the checks and the smoke test by default, and needs only OpenSSL and GnuPG', () => {
     const { files, withChecks, packages } = select([]);
     assert.deepEqual([...new Set(files.map((file) => file.split('/')[1]))], ['unit', 'smoke']);
-    assert.deepEqual([withChecks, packages], [true, ['openssl', 'gnupg', 'gpg-agent']]);
+    assert.equal(withChecks, true);
+    assert.deepEqual(packages, ['openssl', 'gnupg', 'gpg-agent']);
   });
 
   it('installs packages for a whole suite and for CI', () => {
@@ -17,7 +18,9 @@ describe('the command line of the test runner', () => {
 
   it('narrows a suite to the given paths, and installs nothing for them', () => {
     const { files, withChecks, installsPackages } = select(['--suite', 'unit', THIS_FILE]);
-    assert.deepEqual([files, withChecks, installsPackages], [[THIS_FILE], false, false]);
+    assert.deepEqual(files, [THIS_FILE]);
+    assert.equal(withChecks, false);
+    assert.equal(installsPackages, false);
   });
 
   it('puts every file into exactly one shard', () => {

@@ -37,7 +37,8 @@ it('passes a cache that fills early, and peaks', () => {
 
 it('allows `send` to remember delivered messages, and nothing more', () => {
   const failsAt = (bytes: number): boolean => fails('send', 'heap MB', (mails) => 20 + (mails * bytes) / 1e6);
-  assert.deepEqual([250, 500].map(failsAt), [false, true]);
+  assert.equal(failsAt(250), false);
+  assert.equal(failsAt(500), true);
 });
 
 it('allows bounded growth only in folders that keep data for each message', () => {

@@ -85,7 +85,8 @@ describe('a redaction in a cluster', () => {
     assert.deepEqual(await all(log.readStream(`person/${ANNA}`)), []);
     assert.deepEqual(await filesContaining(folder, 'quixberg'), []);
     assert.equal((await log.scrub({ throttled: false })).damage, null);
-    assert.deepEqual([log.status().reason, log.status().notice], ['', '']);
+    assert.equal(log.status().reason, '');
+    assert.equal(log.status().notice, '');
   }
 
   it('is applied by every gateway, and the quorum then drops the originals', async () => {

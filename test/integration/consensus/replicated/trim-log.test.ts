@@ -73,7 +73,8 @@ describe('trimming the quorum', () => {
       await append(cluster, 65);
       await settled(cluster, 65n);
       const report = await trim(cluster);
-      assert.deepEqual([report.floor, report.removed], [40n, 40]);
+      assert.equal(report.floor, 40n);
+      assert.equal(report.removed, 40);
       assert.equal(eventsIn(cluster), 25);
       assert.equal(cluster.quorum.store.range({ key: 'checkpoint/', end: 'checkpoint0' }).values.length, 3);
       assert.equal((await trim(cluster)).removed, 0);
@@ -133,7 +134,8 @@ describe('trimming the quorum', () => {
       await append(cluster, 45);
       await settled(cluster, 45n);
       const report = await trim(cluster, { fence: { key: 'lock/trim', createRevision: 7n } });
-      assert.deepEqual([report.floor, report.removed], [0n, 0]);
+      assert.equal(report.floor, 0n);
+      assert.equal(report.removed, 0);
       assert.equal(eventsIn(cluster), 45);
     }));
 

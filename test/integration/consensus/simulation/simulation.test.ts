@@ -51,7 +51,8 @@ describe('the replicated log under simulation', () => {
 
   it('blocks every gateway if an intruder alters an event that none has stored', async () => {
     const { rogue, events } = await simulate(129_702);
-    assert.deepEqual([rogue, events], ['altered', 2]);
+    assert.equal(rogue, 'altered');
+    assert.equal(events, 2);
   });
 
   it('is deterministic for a given seed', async () => {

@@ -127,10 +127,8 @@ describe('the SBOM of an image', () => {
     );
     assert.equal(whole.components.length, parts.length + 2);
     const { purl, licenses } = whole.components.at(-1)!;
-    assert.deepEqual(
-      [purl, licenses],
-      ['pkg:deb/debian/libc%2B%2B@1%3A2%2Bb1?arch=amd64', [{ license: { name: 'MIT' } }]],
-    );
+    assert.equal(purl, 'pkg:deb/debian/libc%2B%2B@1%3A2%2Bb1?arch=amd64');
+    assert.deepEqual(licenses, [{ license: { name: 'MIT' } }]);
     assert.notEqual(JSON.parse(formatSbom(whole)).serialNumber, JSON.parse(formatSbom(bill)).serialNumber);
   });
 

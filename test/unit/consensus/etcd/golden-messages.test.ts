@@ -153,7 +153,10 @@ describe('responses from etcd', () => {
       },
     ]);
     const { created, canceled, compactRevision, cancelReason } = reads(WATCH, '1801200128053203776879');
-    assert.deepEqual([created, canceled, compactRevision, cancelReason], [true, true, 5n, 'why']);
+    assert.equal(created, true);
+    assert.equal(canceled, true);
+    assert.equal(compactRevision, 5n);
+    assert.equal(cancelReason, 'why');
   });
 
   it('a lease keep-alive', () => {

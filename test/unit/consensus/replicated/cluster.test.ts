@@ -185,7 +185,9 @@ describe('gateways on one quorum', () => {
     const next = await cluster.reopen(gatewayB, { quorum: quorum.client() });
     const { first } = await next.append([draft('a')], { expect: { stream: 'a', version: 1 } });
     const [event] = await all(next.read(first));
-    assert.deepEqual([event!.position, event!.generation, next.status().generation], [3n, 2, 2]);
+    assert.equal(event!.position, 3n);
+    assert.equal(event!.generation, 2);
+    assert.equal(next.status().generation, 2);
     // The old members are still running, but a gateway that has seen the new generation must not use them.
     await cluster.reopen(gatewayB, IMPATIENT);
     assert.match(gatewayB.log.status().reason, /at generation 1, this gateway has seen 2/);
@@ -257,10 +259,9 @@ describe('gateways on one quorum', () => {
     const [before, itself, behind] = await Promise.allSettled(
       [draft('a'), removal, draft('b')].map((event) => gatewayA.log.append([event], { expect: 'any' })),
     );
-    assert.deepEqual(
-      [before?.status, itself?.status, behind?.status],
-      ['fulfilled', 'fulfilled', 'rejected'],
-    );
+    assert.equal(before?.status, 'fulfilled');
+    assert.equal(itself?.status, 'fulfilled');
+    assert.equal(behind?.status, 'rejected');
     await gatewayB.log.append([draft('c')], { expect: 'any' });
     assert.equal(gatewayB.log.status().localHead, 3n);
   });

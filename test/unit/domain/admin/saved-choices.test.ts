@@ -23,6 +23,7 @@ it("takes the wizard's form of a saved answer for the same answer", () => {
 
 it('shows a saved template as choices, and nothing before the first answer', () => {
   const choices = toRuleChoices(answersSchema.parse({ rules: { book: 'everything-or-pdf' } }));
-  assert.deepEqual([choices?.always, choices?.withoutKey], [true, 'pdf']);
+  assert.equal(choices?.always, true);
+  assert.equal(choices?.withoutKey, 'pdf');
   assert.equal(toRuleChoices({}), null);
 });

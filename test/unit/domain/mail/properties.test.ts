@@ -15,11 +15,11 @@ const kindsOf = (bytes: Buffer) =>
 describe('the properties of a message', () => {
   it('include its size, subject and ID', () => {
     const mixed = named('utf8-8bit.eml');
-    assert.deepEqual(
-      [mixed.subject, mixed.messageId, mixed.sizeBytes],
-      ['Grüße', '<2@example.com>', fixture('utf8-8bit.eml').length],
-    );
-    assert.deepEqual([named('no-body.eml').messageId, of(mail('\nx')).subject], [null, '']);
+    assert.equal(mixed.subject, 'Grüße');
+    assert.equal(mixed.messageId, '<2@example.com>');
+    assert.deepEqual(mixed.sizeBytes, fixture('utf8-8bit.eml').length);
+    assert.equal(named('no-body.eml').messageId, null);
+    assert.equal(of(mail('\nx')).subject, '');
   });
   it('include its attachments, with decoded names and types', () => {
     assert.deepEqual(named('outlook-mixed.eml').attachments, [
@@ -49,7 +49,8 @@ describe('the properties of a message', () => {
   });
   it('include priority and sensitivity', () => {
     const mixed = named('outlook-mixed.eml');
-    assert.deepEqual([mixed.priority, mixed.sensitivity], ['high', 'company-confidential']);
+    assert.equal(mixed.priority, 'high');
+    assert.equal(mixed.sensitivity, 'company-confidential');
     const priority = (field: string) => of(mail(`${field}\n\nx`)).priority;
     assert.deepEqual(
       [

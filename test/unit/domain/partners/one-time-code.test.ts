@@ -36,7 +36,8 @@ describe('a one-time code', () => {
     issue('a');
     assert.equal(enter('a', true, 10 * MINUTE_MS), 'expired');
     assert.equal(enter('a', true, 10 * MINUTE_MS - 1), 'Accepted');
-    assert.deepEqual([enter('a', true), enter('', true)], ['expired', 'expired']);
+    assert.equal(enter('a', true), 'expired');
+    assert.equal(enter('', true), 'expired');
   });
 
   it('stays the same when it is sent again, which earns no further guesses', () => {
@@ -45,9 +46,11 @@ describe('a one-time code', () => {
     for (let i = 0; i < 4; i++) assert.equal(enter('a', false), 'Rejected');
     issue('b');
     assert.equal(state().id, 'a');
-    assert.deepEqual([enter('a', false), enter('a', true)], ['Rejected', 'expired']);
+    assert.equal(enter('a', false), 'Rejected');
+    assert.equal(enter('a', true), 'expired');
     issue('c');
-    assert.deepEqual([enter('a', true), enter('c', true)], ['expired', 'Accepted']);
+    assert.equal(enter('a', true), 'expired');
+    assert.equal(enter('c', true), 'Accepted');
   });
 
   it('is sent five times an hour and ten times a day, unless one is entered', () => {

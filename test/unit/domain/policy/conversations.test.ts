@@ -106,7 +106,8 @@ const protection = (...input: Parameters<typeof plan>) => plan(...input).copies[
 it('encrypts a protected conversation under every template', () => {
   for (const name of [...RULE_SET_TEMPLATES, 'health', 'finance', 'legal'] as const) {
     const { rule, copies } = plan(ruleSetTemplate(name, ['ceo@example.org']), CONVERSATION_MARK.encrypted);
-    assert.deepEqual([rule, copies[0]?.protection.encrypt], ['Protected conversation', 'pdf'], name);
+    assert.equal(rule, 'Protected conversation', name);
+    assert.equal(copies[0]?.protection.encrypt, 'pdf', name);
   }
 });
 
@@ -167,20 +168,24 @@ it('starts a conversation with a keyword, even if another rule applies, but not 
   const ruleSet = ruleSetTemplate('board-and-hr', ['alice@example.org']);
   const starts = (facts: MailFacts): boolean =>
     isConfidential(compileRuleSet(ruleSet), facts, patient, plan(ruleSet, 0, facts));
-  assert.deepEqual([starts(mail), starts({ ...mail, commands: new Set(['secure']) })], [false, true]);
+  assert.equal(starts(mail), false);
+  assert.equal(starts({ ...mail, commands: new Set(['secure']) }), true);
 });
 
 it('starts a conversation with {secure} under rules that encrypt everything', () => {
   const ruleSet = ruleSetTemplate('everything-or-pdf');
   const starts = (facts: MailFacts): boolean =>
     isConfidential(compileRuleSet(ruleSet), facts, patient, plan(ruleSet, 0, facts));
-  assert.deepEqual([starts(mail), starts({ ...mail, commands: new Set(['secure']) })], [false, true]);
+  assert.equal(starts(mail), false);
+  assert.equal(starts({ ...mail, commands: new Set(['secure']) }), true);
 });
 
 it('offers the rule where it is needed, with the methods of the rule for {secure}', () => {
   const old = parse([rule('secure', { command: 'secure' }, encrypt('webmail')), RELAY]);
   const added = withConversationRule(old)!;
-  assert.deepEqual([old, added, DEFAULT_RULE_SET].map(lacksConversationRule), [true, false, false]);
+  assert.equal(lacksConversationRule(old), true);
+  assert.equal(lacksConversationRule(added), false);
+  assert.equal(lacksConversationRule(DEFAULT_RULE_SET), false);
   assert.equal(protection(added, CONVERSATION_MARK.encrypted)?.encrypt, 'webmail');
   const lenient = parse([
     rule('secure', { command: 'secure' }, { ...encrypt('webmail'), otherwise: 'clear' }),

@@ -53,7 +53,8 @@ describe('a disabled rule', () => {
     assert.ok('problems' in parseRuleSet(setOf(redirect(a, b), redirect(b, a))));
     const ruleSet = setOf(redirect(a, b), redirect(b, a, true));
     assert.ok('ruleSet' in parseRuleSet(ruleSet));
-    assert.deepEqual([ruleOnlyRecipients(ruleSet), copyRecipients(ruleSet)], [[a], [b]]);
+    assert.deepEqual(ruleOnlyRecipients(ruleSet), [a]);
+    assert.deepEqual(copyRecipients(ruleSet), [b]);
   });
 
   it('must still be valid', () => {
@@ -64,7 +65,8 @@ describe('a disabled rule', () => {
     const allDisabled = setOf(rule('off', { disabled: true }));
     for (const type of ['RuleBookDraftSaved', 'RuleBookPublished'] as const) {
       const event = encodeEvent(ruleSetDecider, { type, book: allDisabled, at: 1 });
-      assert.deepEqual([event.schema, findLogFormat(event)], [5, 4]);
+      assert.equal(event.schema, 5);
+      assert.equal(findLogFormat(event), 4);
     }
   });
 });

@@ -52,7 +52,8 @@ describe('a message that was queued encrypted', () => {
   it('is quarantined until a key arrives, instead of being bounced, redirected or sent unencrypted', () => {
     for (const pass of [encrypt(['smime']), encrypt(['smime'], 'back-to-sender'), ARCHIVE]) {
       const { end } = plan(first([encrypt(['smime'])]), [pass]);
-      assert.deepEqual([end.reason, end.waitsFor], ['protection-unavailable', ['smime']]);
+      assert.equal(end.reason, 'protection-unavailable');
+      assert.deepEqual(end.waitsFor, ['smime']);
     }
   });
 

@@ -30,8 +30,10 @@ it('finds and removes keywords after #, in lists and with values', () => {
     ['Results [pw:secret', 'value', 'Results'],
     ['[Ticket: 4 [pdf]] Results', 'list', '[Ticket: 4 ] Results'],
     ['[Ticket: 4, pdfs] Results', '', '[Ticket: 4, pdfs] Results'],
-  ] as const)
-    assert.deepEqual([given(subject), removeCommands(subject, WORDS)], [commands, rest], subject);
+  ] as const) {
+    assert.deepEqual(given(subject), commands, subject);
+    assert.deepEqual(removeCommands(subject, WORDS), rest, subject);
+  }
 });
 
 it('leaves no keyword in any subject', () => {

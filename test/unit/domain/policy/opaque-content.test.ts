@@ -55,10 +55,8 @@ describe('content that cannot be inspected', () => {
   it('is quarantined rather than deleted, and can be released', () => {
     const actions = [{ do: 'delete' }, NOTHING];
     const { rule, end } = planned(PDF, actions);
-    assert.deepEqual(
-      [rule, end],
-      ['first', { kind: 'hold', reason: 'the attachments cannot be inspected', byRule: true }],
-    );
+    assert.equal(rule, 'first');
+    assert.deepEqual(end, { kind: 'hold', reason: 'the attachments cannot be inspected', byRule: true });
     assert.equal(planned(PDF, actions, [FRAGMENT], ['first']).end.kind, 'delivered');
   });
 
@@ -108,7 +106,9 @@ describe('the detected type', () => {
     const needs = (when: object) =>
       needsDetectedTypes(ruleSet(when).source, { ...mail, attachments: [declared] }, partner);
     const incoming = { all: [{ direction: 'incoming' }, { attachment: PROGRAM }] };
-    assert.deepEqual([{ attachment: PROGRAM }, incoming, PDF].map(needs), [true, false, false]);
+    assert.equal(needs({ attachment: PROGRAM }), true);
+    assert.equal(needs(incoming), false);
+    assert.equal(needs(PDF), false);
     assert.deepEqual(
       [incoming, PDF].map((when) => ruleSetSchemaVersion(ruleSet(when).source)),
       [7, 1],

@@ -146,10 +146,8 @@ describe('a redacted list', () => {
 
   it('keeps what the rules test about other people, and says so', () => {
     const result = redactList({ ...part!, gone: [] }, subject, new Set(['manager']));
-    assert.deepEqual(
-      [unpackEntries(result.part)[2]?.attributes.manager, result.isComplete],
-      [['Ann Bérg'], false],
-    );
+    assert.deepEqual(unpackEntries(result.part)[2]?.attributes.manager, ['Ann Bérg']);
+    assert.equal(result.isComplete, false);
   });
 });
 

@@ -113,10 +113,10 @@ describe('the changes from a new file', () => {
     assert.deepEqual(changeTo({ ...jo, groups: [] }, ann), [0, 1, [], ['jo@example.org']]);
     const two = new Map([['x', entry('x', { groups: ['All', 'Board'] })]]);
     const losing = (...groups: string[]) => diffList(two, [entry('x', { groups })]).losing.length;
-    assert.deepEqual(
-      [losing('All'), losing('all', 'BOARD'), losing('All', 'HR'), losing('HR')],
-      [1, 0, 0, 0],
-    );
+    assert.equal(losing('All'), 1);
+    assert.equal(losing('all', 'BOARD'), 0);
+    assert.equal(losing('All', 'HR'), 0);
+    assert.equal(losing('HR'), 0);
     assert.deepEqual(changeTo({ ...jo, attributes: {} }, ann), [0, 1, [], ['jo@example.org']]);
   });
 });

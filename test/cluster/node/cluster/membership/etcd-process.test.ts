@@ -91,7 +91,8 @@ describe("an etcd member's process", () => {
       .slice(stat.lastIndexOf(')') + 2)
       .split(' ')
       .map(Number);
-    assert.deepEqual([group, session], [pid, pid]);
+    assert.deepEqual(group, pid);
+    assert.deepEqual(session, pid);
     assert.equal(readFileSync(`/proc/${pid}/environ`, 'utf8'), '');
   });
 

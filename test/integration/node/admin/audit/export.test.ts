@@ -74,11 +74,17 @@ describe('an exported log', () => {
 
   it('is complete, names its gateway, and is readable only by its owner', async () => {
     const report = await verifyExport(path);
-    assert.deepEqual([report.ok, report.firstWrong, report.events], [true, null, String(EVENTS)]);
+    assert.equal(report.ok, true);
+    assert.equal(report.firstWrong, null);
+    assert.deepEqual(report.events, String(EVENTS));
     assert.ok(report.checkpoints >= 1);
     assert.ok(Math.abs(Date.now() - report.exportedAtMs!) < 60_000);
     const { node, clusterId } = await ledger.client().identity();
-    assert.deepEqual([report.clusterId, report.keys.map((k) => k.node)], [clusterId, [node]]);
+    assert.deepEqual(report.clusterId, clusterId);
+    assert.deepEqual(
+      report.keys.map((k) => k.node),
+      [node],
+    );
     assert.equal(statSync(path).mode & 0o777, 0o600);
     JSON.stringify(report); // For the command line.
   });
@@ -89,7 +95,8 @@ describe('an exported log', () => {
       const file = join(empty.layout.root, 'empty.jsonl');
       await exportLog(empty.client(), file);
       const report = await verifyExport(file);
-      assert.deepEqual([report.ok, report.events], [true, '0']);
+      assert.equal(report.ok, true);
+      assert.equal(report.events, '0');
     } finally {
       await empty.dispose();
     }
@@ -181,7 +188,9 @@ describe('an exported log', () => {
   it('can be read up to a position or a time', async () => {
     const client = ledger.client();
     const positions = (await all(readUntil(client, { from: 3n, position: 1005n }))).map((e) => e.position);
-    assert.deepEqual([positions.at(0), positions.at(-1), positions.length], [3n, 1005n, 1003]);
+    assert.equal(positions.at(0), 3n);
+    assert.equal(positions.at(-1), 1005n);
+    assert.equal(positions.length, 1003);
     assert.equal((await all(readUntil(client, { atMs: 50_500 }))).length, 50);
     assert.equal((await all(readUntil(client, { atMs: Number.MAX_SAFE_INTEGER }))).length, EVENTS);
   });

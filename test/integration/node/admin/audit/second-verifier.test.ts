@@ -98,7 +98,8 @@ describe('a second verifier', () => {
     ] as const;
     await exportLog(ledger.client(), fileOf('incomplete'), missing);
     const report = await verifyExport(fileOf('incomplete'));
-    assert.deepEqual([report.ok, report.missing], [true, missing]);
+    assert.equal(report.ok, true);
+    assert.deepEqual(report.missing, missing);
     const { code, out } = secondVerifier(fileOf('incomplete'));
     assert.equal(code, 0, out);
     assert.match(out, /^INCOMPLETE: .*"offline-changes","count":7/m);

@@ -133,10 +133,9 @@ describe('a backup', () => {
     await vault.put('data-key/kept', replaced);
     await vault.replace('data-key/kept', replaced, kept);
     const plain = await plainOf(await backup());
-    assert.deepEqual(
-      [erased, replaced, kept].map((value) => plain.includes(value)),
-      [false, false, true],
-    );
+    assert.equal(plain.includes(erased), false);
+    assert.equal(plain.includes(replaced), false);
+    assert.equal(plain.includes(kept), true);
   });
 
   it('does not keep erased data on disk while it waits for its reader', async () => {
@@ -169,7 +168,8 @@ describe('a backup', () => {
     });
     const { layout, done } = restore(file);
     await done;
-    assert.deepEqual([readdirSync(layout.spoolReady), readdirSync(layout.queueReady)], [[], ['moving.sgf']]);
+    assert.deepEqual(readdirSync(layout.spoolReady), []);
+    assert.deepEqual(readdirSync(layout.queueReady), ['moving.sgf']);
   });
 });
 
@@ -189,7 +189,8 @@ describe('a restore', () => {
     const { layout, done } = restore(await backup(() => {}, loadSettings(file, undefined)));
     const { web } = loadSettings((await done).settings?.file, undefined);
     const kept = join(layout.serverCertificates, 'web.pem');
-    assert.deepEqual([web.tlsCertificate, web.tlsKey], [kept, kept]);
+    assert.deepEqual(web.tlsCertificate, kept);
+    assert.deepEqual(web.tlsKey, kept);
   });
 
   it('rejects a wrong key', async () => {

@@ -131,7 +131,8 @@ describe('the address of an S3 store', () => {
     };
     for (const host of ['127.0.0.1', 'localhost']) await assert.rejects(list(host), /fetch\.allowPrivate/);
     assert.equal(asked, 0);
-    assert.deepEqual([await list('localhost', '127.0.0.1/32'), asked], [[], 2]);
+    assert.deepEqual(await list('localhost', '127.0.0.1/32'), []);
+    assert.equal(asked, 2);
   });
 
   it('retries no sooner than Retry-After says, and fails at once if that is too far off', async (t) => {

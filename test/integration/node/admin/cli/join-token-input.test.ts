@@ -30,8 +30,10 @@ describe('a join', () => {
         sealgate('', who, 'join', address, '--token-file', file),
         sealgate('SG1.none\n', who, 'join', address, '--token-file', '-'),
         sealgate('SG1.none\n', who, 'join', address),
-      ])
-        assert.deepEqual([end.status, end.stderr], [1, asBefore.stderr]);
+      ]) {
+        assert.equal(end.status, 1);
+        assert.deepEqual(end.stderr, asBefore.stderr);
+      }
       assert.match(sealgate('', who, 'join', address).stderr, /a token is required/);
     });
   }

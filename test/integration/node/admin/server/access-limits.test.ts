@@ -98,10 +98,9 @@ describe('a lost majority', () => {
     await web.admin.mutate('approvals.setPolicy', { acts: ['recover-cluster'], reason: 'test' });
     const status = async (maker: string, name: string) =>
       (await byToken(maker, 'cluster/recover', { ...asked, second: { name, password: PASSWORD } })).status;
-    assert.deepEqual(
-      [await status('operator/anna', 'anna'), await status('cli', 'anna'), recovered],
-      [412, 412, []],
-    );
+    assert.equal(await status('operator/anna', 'anna'), 412);
+    assert.equal(await status('cli', 'anna'), 412);
+    assert.deepEqual(recovered, []);
     assert.equal(await status('operator/anna', 'otto'), 200);
     assert.deepEqual(recovered.splice(0), ['fire (agreed by operator/otto)']);
   });
@@ -122,12 +121,12 @@ describe('a lost majority', () => {
     assert.equal(await recover(), 'needs-confirmation');
     assert.equal(await confirm(tina.recoveryCodes[0]), 'no-codes-now');
     const own = tina.nextCode();
-    assert.deepEqual([await confirm(own), await confirm(own)], ['confirmed', 'wrong-second-step']);
+    assert.equal(await confirm(own), 'confirmed');
+    assert.equal(await confirm(own), 'wrong-second-step');
     const code = theo.nextCode();
-    assert.deepEqual(
-      [await recover(), await recover(code), await recover(code)],
-      ['not-allowed', undefined, 'not-allowed'],
-    );
+    assert.equal(await recover(), 'not-allowed');
+    assert.equal(await recover(code), undefined);
+    assert.equal(await recover(code), 'not-allowed');
     assert.deepEqual(recovered, ['fire (agreed by operator/theo)']);
   });
 });
@@ -165,7 +164,9 @@ describe('the break-glass account', () => {
     const made = await (await signedIn('anna')).mutate('signIn.makeBreakGlass', { reason: 'safe' });
     ({ password } = made.data as { password: string });
     const { app, identity, recoveryCodeDigests } = parts.models.signIn.getCredentials('break-glass');
-    assert.deepEqual([app, identity, recoveryCodeDigests], [null, null, []]);
+    assert.equal(app, null);
+    assert.equal(identity, null);
+    assert.deepEqual(recoveryCodeDigests, []);
   });
 
   it('cannot be locked out remotely, under any spelling of its name', async () => {
@@ -189,7 +190,9 @@ describe('the gateway as a whole', () => {
           headers: { ...ELSEWHERE, cookie: (await signedIn(name)).cookie },
         })
       ).status;
-    assert.deepEqual([await status('anna'), await status('town'), await status('fresh')], [200, 403, 403]);
+    assert.equal(await status('anna'), 200);
+    assert.equal(await status('town'), 403);
+    assert.equal(await status('fresh'), 403);
     assert.equal((await fetch(`${web.url}/api/v1/openapi.json`)).status, 401);
   });
 

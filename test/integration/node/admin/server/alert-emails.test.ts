@@ -99,7 +99,9 @@ it('are sent by another gateway if the queue cannot be written', async (t) => {
   rmSync(full.parts.layout.queueIncoming, { recursive: true, force: true });
   writeFileSync(full.parts.layout.queueIncoming, '');
   await full.look();
-  assert.deepEqual([full.queued(), other.queued(), await full.problems()], [0, 1, '']);
+  assert.equal(full.queued(), 0);
+  assert.equal(other.queued(), 1);
+  assert.equal(await full.problems(), '');
 });
 
 it('mark the channel as failing if no gateway can send, and are sent as soon as one can', async (t) => {
@@ -111,16 +113,18 @@ it('mark the channel as failing if no gateway can send, and are sent as soon as 
   assert.match(await single.problems(), /this gateway is stopped/);
   single.setLevel('running');
   await single.look();
-  assert.deepEqual([single.queued(), await single.problems()], [1, '']);
+  assert.equal(single.queued(), 1);
+  assert.equal(await single.problems(), '');
 });
 
 it("are accepted from another gateway only for a channel's address", async (t) => {
   const { parts, queued } = await gatewayWith(t);
   const mail = { to: 'anna@example.org', subject: 'hello', lines: [] };
   assert.deepEqual(
-    [await createPeerRequestDispatcher([alertEmailHandler(parts)])({ ask: 'alarm-mail', mail }), queued()],
-    [{ isQueued: false }, 0],
+    await createPeerRequestDispatcher([alertEmailHandler(parts)])({ ask: 'alarm-mail', mail }),
+    { isQueued: false },
   );
+  assert.equal(queued(), 0);
 });
 
 it('mark the channel as failing from when their mail domain is removed until it is added again', async (t) => {
@@ -131,7 +135,8 @@ it('mark the channel as failing from when their mail domain is removed until it 
   assert.match(await problems(), /the mail domain of it@example.org was removed/);
   await look();
   await users.addDomain(ours, real.by('cli'));
-  assert.deepEqual([queued(), await problems()], [0, '']);
+  assert.equal(queued(), 0);
+  assert.equal(await problems(), '');
   await look();
   assert.equal(queued(), 1);
 });

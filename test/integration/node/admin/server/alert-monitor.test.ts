@@ -92,21 +92,18 @@ after(async () => {
 
 it('sends an alert once it has persisted, sends reminders, and resolves it once it has stayed clear', async () => {
   const watch = watchOf();
-  assert.deepEqual(
-    [await poll(watch, 0, stuck), await poll(watch, 1), await poll(watch, 2, stuck)],
-    [[], [], []],
-  );
+  assert.deepEqual(await poll(watch, 0, stuck), []);
+  assert.deepEqual(await poll(watch, 1), []);
+  assert.deepEqual(await poll(watch, 2, stuck), []);
   assert.deepEqual(await poll(watch, 2, stuck), ['raised queue-stuck']);
-  assert.deepEqual(
-    [await poll(watch, 1), await poll(watch, 3, stuck), await poll(watch, 600, stuck)],
-    [[], [], []],
-  );
+  assert.deepEqual(await poll(watch, 1), []);
+  assert.deepEqual(await poll(watch, 3, stuck), []);
+  assert.deepEqual(await poll(watch, 600, stuck), []);
   assert.deepEqual(await poll(watch, 24 * 60, stuck), ['reminder queue-stuck']);
   assert.deepEqual(await poll(watch, 1, { ...stuck, severity: 'red' }), ['raised queue-stuck']);
-  assert.deepEqual(
-    [await poll(watch, 1), await poll(watch, 5), await poll(watch, 9)],
-    [[], ['ended queue-stuck'], []],
-  );
+  assert.deepEqual(await poll(watch, 1), []);
+  assert.deepEqual(await poll(watch, 5), ['ended queue-stuck']);
+  assert.deepEqual(await poll(watch, 9), []);
   assert.deepEqual(
     (await portOf(watch).history()).map(({ endedAtMs }) => endedAtMs !== null),
     [true],
@@ -117,16 +114,16 @@ it('sends urgent alerts at once and together, and does not repeat them after a r
   const urgent = [stuck, shared].map((alert) => ({ ...alert, isUrgent: true }));
   assert.deepEqual(await poll(watchOf('a'), 0, ...urgent), ['raised queue-stuck, raised gateway-gone']);
   const again = watchOf('a');
-  assert.deepEqual(
-    [await poll(again, 30), await poll(again, 1, ...urgent), await poll(again, 5, ...urgent)],
-    [[], [], []],
-  );
+  assert.deepEqual(await poll(again, 30), []);
+  assert.deepEqual(await poll(again, 1, ...urgent), []);
+  assert.deepEqual(await poll(again, 5, ...urgent), []);
 });
 
 it('sends alerts at once to a receiver that rejects incidents, and shows that it does', async () => {
   const incident = { id: 'one', alarm: shared, sinceMs: 0, endedAtMs: 1 };
   const watch = watchOf(undefined, { incidents: { ...NO_INCIDENTS, listDue: () => [incident as never] } });
-  assert.deepEqual([await poll(watch, 0), await poll(watch, 10)], [[], []]);
+  assert.deepEqual(await poll(watch, 0), []);
+  assert.deepEqual(await poll(watch, 10), []);
   assert.deepEqual(await poll(watch, 1, { ...stuck, isUrgent: true }), ['raised queue-stuck']);
   assert.match((await portOf(watch).channels())[0]!.failure!.problem, /400/);
 });
@@ -135,10 +132,8 @@ it('resolves nothing while its source is unavailable', async () => {
   const watch = watchOf();
   const blind = { ...stuck, code: 'log-unreachable' };
   await poll(watch, 0, { ...shared, isUrgent: true });
-  assert.deepEqual(
-    [await poll(watch, 1, blind), await poll(watch, 9, blind)],
-    [[], ['raised log-unreachable']],
-  );
+  assert.deepEqual(await poll(watch, 1, blind), []);
+  assert.deepEqual(await poll(watch, 9, blind), ['raised log-unreachable']);
 });
 
 it('does not resolve an alert that has only escalated', async () => {
@@ -190,13 +185,12 @@ it('stores the address and secret encrypted, and never sends the secret to anoth
   assert.doesNotMatch(Buffer.from(events[0]!.payload) + JSON.stringify(await port.channels()), /canary/);
   await port.setChannel({ ...channel, least: 'red' }, real.by('cli'));
   const urgent = { ...stuck, isUrgent: true };
-  assert.deepEqual(
-    [await poll(watch, 0, urgent), await poll(watch, 0, { ...urgent, severity: 'red' })],
-    [[], ['raised queue-stuck']],
-  );
+  assert.deepEqual(await poll(watch, 0, urgent), []);
+  assert.deepEqual(await poll(watch, 0, { ...urgent, severity: 'red' }), ['raised queue-stuck']);
   await port.setChannel({ ...channel, target: `${url}/other` }, real.by('cli'));
   got = [];
-  assert.deepEqual([await port.test(channel), got], [{ problem: null }, ['unsigned']]);
+  assert.deepEqual(await port.test(channel), { problem: null });
+  assert.deepEqual(got, ['unsigned']);
 });
 
 it('suggests a remedy for an unusable address', async () => {

@@ -11,10 +11,8 @@ const failed: Alert = { code: 'a', severity: 'red', facts: {}, sentence: 'a', pa
 it('reports a failing alert source, and still returns the alerts of the others', async () => {
   const broken = () => Promise.reject(new Error('no disk'));
   const [unknown, ...rest] = await collectAlerts({ broken, sound: () => [failed] }, 0);
-  assert.deepEqual(
-    [unknown?.code, unknown?.facts],
-    ['alarms-unknown', { name: 'broken', reason: 'no disk' }],
-  );
+  assert.equal(unknown?.code, 'alarms-unknown');
+  assert.deepEqual(unknown?.facts, { name: 'broken', reason: 'no disk' });
   assert.deepEqual(rest, [failed]);
 });
 
@@ -65,5 +63,6 @@ it('builds the English text from the catalogue, with the plural form and the com
     sentence,
     /^The directory hq has not responded for 30 h.*\(\{\{name\}\}\).* sealgate directories test hq$/,
   );
-  assert.deepEqual([page, of], ['/people/directories', 'cluster']);
+  assert.equal(page, '/people/directories');
+  assert.equal(of, 'cluster');
 });

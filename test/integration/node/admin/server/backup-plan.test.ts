@@ -134,7 +134,8 @@ describe('the backup plan', () => {
       (await backupAlerts(stage.parts)(stage.parts.nowMs() + hours * 3_600_000)).map(({ code }) => code);
     assert.deepEqual(await codesIn(100), []);
     await set({ everyHours: 24 });
-    assert.deepEqual([await codesIn(0), await codesIn(3)], [[], ['backup-old']]);
+    assert.deepEqual(await codesIn(0), []);
+    assert.deepEqual(await codesIn(3), ['backup-old']);
   });
 });
 

@@ -33,7 +33,9 @@ describe('the rate limit', () => {
     }
     assert.deepEqual(await statuses(COSTLY_CALLS, () => anna.query('mails.list', {})), [200]);
     const { status, headers, error } = await anna.query('mails.list', {});
-    assert.deepEqual([status, headers.get('retry-after'), error?.data.refusal], [429, '2', 'rate-limited']);
+    assert.equal(status, 429);
+    assert.equal(headers.get('retry-after'), '2');
+    assert.equal(error?.data.refusal, 'rate-limited');
     assert.equal(web.lines.findLast(({ msg }) => msg === 'rate limit exceeded')?.actor, 'operator/anna');
     assert.equal((await anna.query('people.domains')).status, 200);
     assert.equal((await ben.query('mails.list', {})).status, 200);
@@ -54,7 +56,9 @@ describe('the rate limit', () => {
     assert.deepEqual(await statuses(COSTLY_CALLS, () => search(one)), [200]);
     const refused = await search(one);
     const { code } = (await refused.json()) as { code: string };
-    assert.deepEqual([refused.status, refused.headers.get('retry-after'), code], [429, '2', 'rate-limited']);
+    assert.equal(refused.status, 429);
+    assert.equal(refused.headers.get('retry-after'), '2');
+    assert.equal(code, 'rate-limited');
     assert.equal((await search(await newToken('two'))).status, 200);
     for (let n = 0; n <= COSTLY_CALLS; n++) await local.query('mails.list', {});
   });
@@ -68,7 +72,8 @@ describe('the rate limit', () => {
     );
     const accepted = (name: string): number =>
       Array.from({ length: 1_000 }, () => limits('operator/anna', { name })).filter((wait) => !wait).length;
-    assert.deepEqual([accepted('people.list'), accepted('session.signOut')], [600, 1_000]);
+    assert.equal(accepted('people.list'), 600);
+    assert.equal(accepted('session.signOut'), 1_000);
     state.nowMs -= 3_600_000;
     assert.equal(accepted('people.list'), 0);
     state.nowMs += 1_000;

@@ -92,13 +92,16 @@ describe('time stamps of the log', () => {
     assert.match((await listAlerts()).join(), /clock\.example: no route/);
     isAway = false;
     await look();
-    assert.deepEqual([await kinds(), await listAlerts()], [['Stamped', 'StampFailed', 'Stamped'], []]);
+    assert.deepEqual(await kinds(), ['Stamped', 'StampFailed', 'Stamped']);
+    assert.deepEqual(await listAlerts(), []);
   });
 
   it('are trusted only under the roots that the auditor supplies', async () => {
     const file = await exported();
     const { ok, stamps } = await verifyExport(file, { roots: readCertificateFile(clock.root) });
-    assert.deepEqual([ok, stamps.count, stamps.areTrusted], [true, 2, true]);
+    assert.equal(ok, true);
+    assert.equal(stamps.count, 2);
+    assert.equal(stamps.areTrusted, true);
     const stranger = opensslPartner('clock@stranger.example');
     stranger.remove();
     const report = await verifyExport(file, { roots: readCertificateFile(stranger.certificate) });

@@ -186,7 +186,8 @@ describe('an erasure', () => {
 
     await erase(olga);
     await assert.rejects(take(), { code: 'no-such-key' });
-    assert.deepEqual([models.ownKeys.listByAddress(olga), [...models.delegations.all()]], [[], []]);
+    assert.deepEqual(models.ownKeys.listByAddress(olga), []);
+    assert.deepEqual([...models.delegations.all()], []);
     assert.deepEqual(
       models.directory.lists().flatMap(({ entries }) => [...entries.keys()]),
       ['otto@example.org'],
@@ -229,7 +230,8 @@ describe('an erasure', () => {
       parts.models.certificates.listByAddress(pia).map(({ facts }) => `smime/${facts.sha256}`);
 
     await erase(pia);
-    assert.deepEqual([ids(), parts.models.partnerKeys.listByAddress(pia)], [[shared], []]);
+    assert.deepEqual(ids(), [shared]);
+    assert.deepEqual(parts.models.partnerKeys.listByAddress(pia), []);
     const proof = await erasure.proof({ address: pia, position: null });
     assert.match(proof, /serve another address \(1\)[\s\S]*distrusted certificates and keys \(1\)/);
     assert.doesNotMatch(proof, /Deleted from the disk/, 'there was no secret');
@@ -241,9 +243,11 @@ describe('an erasure', () => {
     });
 
     await erase(alias);
-    assert.deepEqual([ids(), await eventsWith(pia)], [[], []]);
+    assert.deepEqual(ids(), []);
+    assert.deepEqual(await eventsWith(pia), []);
     const { trust, facts } = parts.models.certificates.get(blocked.slice('smime/'.length))!;
-    assert.deepEqual([trust, facts.der], ['distrusted', '']);
+    assert.equal(trust, 'distrusted');
+    assert.equal(facts.der, '');
     assert.equal(await certificates.get(blocked), null);
   });
 
@@ -310,10 +314,8 @@ describe('an erasure', () => {
       await erasure.proof({ address: nina, position: null }),
       /rules or a draft[\s\S]*the same name/,
     );
-    assert.deepEqual(
-      [await eventsWith(`"${nina}`), await eventsWith('Nina Berg')],
-      [['RuleBookPublished'], ['PersonEnrolled']],
-    );
+    assert.deepEqual(await eventsWith(`"${nina}`), ['RuleBookPublished']);
+    assert.deepEqual(await eventsWith('Nina Berg'), ['PersonEnrolled']);
     assert.equal(parts.models.users.findEnrolled(namesake)?.name, 'Nina Berg');
 
     await publish(namesake);
@@ -470,7 +472,8 @@ describe('an erasure', () => {
 
     await erase(address);
     const { seat, note } = await importSeat();
-    assert.deepEqual([seat, await eventsWith(address)], ['refused', []]);
+    assert.equal(seat, 'refused');
+    assert.deepEqual(await eventsWith(address), []);
     assert.match(note, /was erased/);
     await usersService(parts).enroll({ address, name: 'Gus Maas' }, stage.by('cli'));
     assert.equal((await importSeat()).seat, 'present');
@@ -489,7 +492,8 @@ describe('an erasure', () => {
     const id = parts.models.approvals.listOpen(parts.nowMs())[0]!.details.approvalId;
     await approvals.decide({ id, decision: 'approve', permittedActions }, stage.by('ben'));
     await erase(zoe, 'anna');
-    assert.deepEqual([parts.models.certificates.listByAddress(zoe), await eventsWith(zoe)], [[], []]);
+    assert.deepEqual(parts.models.certificates.listByAddress(zoe), []);
+    assert.deepEqual(await eventsWith(zoe), []);
   });
 
   it('is approved with the names that it removes, and ends the open requests that it changes', async () => {
@@ -513,8 +517,10 @@ describe('an erasure', () => {
     await assert.rejects(requestApproval(parts, numbers, stage.by('anna')), { code: 'needs-consent' });
     await assert.rejects(requestApproval(parts, other, stage.by('anna')), { code: 'needs-consent' });
     await erase(address, 'anna');
-    assert.deepEqual([open(), await eventsWith('Yara')], [[], []]);
-    assert.deepEqual([await eventsWith('…4711'), (await eventsWith('…0815')).length], [[], 1]);
+    assert.deepEqual(open(), []);
+    assert.deepEqual(await eventsWith('Yara'), []);
+    assert.deepEqual(await eventsWith('…4711'), []);
+    assert.equal((await eventsWith('…0815')).length, 1);
   });
 
   it('changes nothing if a stream is too long to be renamed', async () => {

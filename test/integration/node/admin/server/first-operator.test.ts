@@ -46,7 +46,8 @@ describe('a new gateway', () => {
 
   it('has sending limits, which an upgraded gateway lacks', async () => {
     const settings = foldStream(contactSetting, await ledger.readStream(contactSetting.stream));
-    assert.deepEqual([settings.messagesPerHour, contactSetting.initialState.messagesPerHour], [30, 0]);
+    assert.equal(settings.messagesPerHour, 30);
+    assert.equal(contactSetting.initialState.messagesPerHour, 0);
   });
 
   it('shows its log newest first, filtered, with no password hash', async () => {

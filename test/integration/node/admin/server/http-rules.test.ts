@@ -119,7 +119,8 @@ describe('a request', () => {
   it('is logged when rejected, with the caller, action, source and time', async () => {
     await anna.query('operators.list');
     const { actor, procedure, address, time } = lastLine(web, 'call refused');
-    assert.deepEqual([actor, procedure], ['operator/anna', 'operators.list']);
+    assert.equal(actor, 'operator/anna');
+    assert.equal(procedure, 'operators.list');
     assert.ok(address && time);
     await webClient(web.url).signIn('typed in the wrong field', 'wrong');
     assert.ok(lastLine(web, 'sign-in failed').address);

@@ -46,7 +46,8 @@ describe('a new gateway', () => {
     two.clock.nowMs += 71 * HOUR_MS;
     assert.equal(await signIn(password), 'signed-in');
     two.clock.nowMs += HOUR_MS;
-    assert.deepEqual([await signIn('a guess'), await signIn(password)], ['wrong', 'password-expired']);
+    assert.equal(await signIn('a guess'), 'wrong');
+    assert.equal(await signIn(password), 'password-expired');
     await assert.rejects(
       createAdminClient(web.layout, { name: 'admin', password }).query('session.current'),
       /has expired. Run: sealgate operators reset-password admin/,

@@ -67,7 +67,8 @@ describe('a bulk import', () => {
       'readme.txt': Buffer.from('hello'),
     });
     const { files, counts, entries } = await run(bytes);
-    assert.deepEqual([files, counts], [4, { new: 0, imported: 3, 'already-known': 0, refused: 1 }]);
+    assert.equal(files, 4);
+    assert.deepEqual(counts, { new: 0, imported: 3, 'already-known': 0, refused: 1 });
     assert.deepEqual(entries.map(({ file }) => file).sort(), [
       'Büro/Jörg.der',
       'more.zip/carol.cer',
@@ -86,10 +87,8 @@ describe('a bulk import', () => {
     const bytes = await zip({ 'lea.cer': der });
     const head = await stage.parts.ledger.head();
     const { counts, entries } = await run(bytes, '', imports, true);
-    assert.deepEqual(
-      [counts.new, entries[0]?.about?.fingerprint],
-      [1, createHash('sha256').update(der).digest('hex')],
-    );
+    assert.equal(counts.new, 1);
+    assert.deepEqual(entries[0]?.about?.fingerprint, createHash('sha256').update(der).digest('hex'));
     assert.deepEqual(await stage.parts.ledger.head(), head);
     assert.equal((await run(bytes)).counts.imported, 1);
   });
@@ -110,7 +109,10 @@ describe('a bulk import', () => {
       [['all.zip', 2]],
     );
     const job = await run(bytes, '', restarted);
-    assert.deepEqual([job.files, job.filesBefore, job.counts.imported, job.counts.refused], [4, 1, 3, 1]);
+    assert.equal(job.files, 4);
+    assert.equal(job.filesBefore, 1);
+    assert.equal(job.counts.imported, 3);
+    assert.equal(job.counts.refused, 1);
     assert.equal(job.entries[0]?.name, 'as told before');
     assert.deepEqual(await restarted.unfinished(), []);
   });

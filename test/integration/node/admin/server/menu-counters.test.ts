@@ -49,5 +49,6 @@ it('reports a count that failed as unknown, and keeps the others', async (t) => 
     ...QUEUE,
     listQuarantinedEverywhere: listQuarantinedEverywhere,
   });
-  assert.deepEqual([quarantined, queued?.count], [null, 7]);
+  assert.equal(quarantined, null);
+  assert.equal(queued?.count, 7);
 });

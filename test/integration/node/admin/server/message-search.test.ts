@@ -238,7 +238,8 @@ describe('the message search', () => {
     const { hits } = await loadClusterHits(queryGateways, 0);
     const total = (name: string): number =>
       hits.reduce((sum, { rule, messages }) => sum + (rule === name ? messages : 0), 0);
-    assert.deepEqual([total('outgoing'), total('executables')], [4, 1]);
+    assert.equal(total('outgoing'), 4);
+    assert.equal(total('executables'), 1);
   });
 
   it("shows an organisation's operators their own part of a shared delivery, and their own recalls", async () => {
@@ -317,12 +318,15 @@ describe('the message search', () => {
     const town = scopedTo(['town.example'], createGatewayQuerier(gateways[0]!, { trace }, cluster));
     const plain = { search: '', state: null, before: null, limit: 5 };
     const { rows, next, silent } = await listMessages(town, plain);
-    assert.deepEqual([rows.map(({ spoolId }) => spoolId), next, silent], [['own'], null, []]);
-    const filtered = await listMessages(town, { ...plain, rejected: 'include' });
     assert.deepEqual(
-      [filtered.rows, filtered.silent],
-      [[], [{ name: 'gw-1', hasCopy: false, isOutdated: true }]],
+      rows.map(({ spoolId }) => spoolId),
+      ['own'],
     );
+    assert.equal(next, null);
+    assert.deepEqual(silent, []);
+    const filtered = await listMessages(town, { ...plain, rejected: 'include' });
+    assert.deepEqual(filtered.rows, []);
+    assert.deepEqual(filtered.silent, [{ name: 'gw-1', hasCopy: false, isOutdated: true }]);
   });
 
   it('upgrades the index of an earlier version without losing messages that the journals no longer have', async () => {

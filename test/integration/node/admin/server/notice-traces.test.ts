@@ -224,7 +224,8 @@ it('lists each code, and counts the latest towards the message, whichever gatewa
     ['code bounced', 'code delivered', 'undefined bounced'],
   );
   const last = (await traces.get(ID)).mail?.timeline.at(-1);
-  assert.deepEqual([last?.notice, last?.answer], ['code', '550 5.7.1 Body contains …']);
+  assert.equal(last?.notice, 'code');
+  assert.equal(last?.answer, '550 5.7.1 Body contains …');
   first.code('delivered');
   assert.equal(await status(), 'delivered');
 });

@@ -55,10 +55,8 @@ describe('with offline operation enabled', () => {
       const both = await Promise.all([signIn('a', code), signIn('b', code)]);
       assert.deepEqual(both.sort(), ['signed-in', 'wrong-second-step']);
     }
-    assert.deepEqual(
-      [await signIn('a', codeOf('b')), await signIn('b', codeOf('a'))],
-      ['signed-in', 'signed-in'],
-    );
+    assert.equal(await signIn('a', codeOf('b')), 'signed-in');
+    assert.equal(await signIn('b', codeOf('a')), 'signed-in');
   });
 
   it('a lone gateway accepts its own codes once, also after a restart, and records them later', async () => {
@@ -68,7 +66,8 @@ describe('with offline operation enabled', () => {
     const code = codeOf('b');
     assert.equal(await tina.signIn('b', 'tina', { code }), 'signed-in');
     await two.restart('b');
-    assert.deepEqual([await tina.isIn('b'), await signIn('b', code)], [true, 'wrong-second-step']);
+    assert.equal(await tina.isIn('b'), true);
+    assert.equal(await signIn('b', code), 'wrong-second-step');
     assert.equal(await signIn('b', recoveryCodes[0]), 'no-codes-now');
     assert.equal(await signIn('a', code), 'next-code');
     two.heal();
@@ -85,9 +84,11 @@ describe('with offline operation enabled', () => {
     it(`each code works on one side of a partition that is ${isNoticed ? '' : 'not yet '}noticed`, async () => {
       await two.cut({ isNoticed });
       const own = codeOf('a');
-      assert.deepEqual([await signIn('a', own), await signIn('b', own)], ['signed-in', 'next-code']);
+      assert.equal(await signIn('a', own), 'signed-in');
+      assert.equal(await signIn('b', own), 'next-code');
       const other = codeOf('b');
-      assert.deepEqual([await signIn('a', other), await signIn('b', other)], ['next-code', 'signed-in']);
+      assert.equal(await signIn('a', other), 'next-code');
+      assert.equal(await signIn('b', other), 'signed-in');
     });
   }
 
@@ -131,7 +132,8 @@ describe('with offline operation enabled', () => {
     assert.equal(await confirm(codeOf('a')), 'next-code');
     const code = codeOf('b');
     assert.equal(await signIn('b', code), 'no-codes-now');
-    assert.deepEqual([await confirm(code), await confirm(code)], ['confirmed', 'wrong-second-step']);
+    assert.equal(await confirm(code), 'confirmed');
+    assert.equal(await confirm(code), 'wrong-second-step');
   });
 
   it('an operator who was disabled meanwhile loses the session when the link returns', async () => {
@@ -143,7 +145,8 @@ describe('with offline operation enabled', () => {
     assert.equal(await otto.isIn('b'), false);
     await merged();
     await two.all.a.operators.setEnabled({ id: 'otto', enabled: true }, two.real.by('cli'));
-    assert.deepEqual([await otto.isIn('a'), await otto.isIn('b')], [false, false]);
+    assert.equal(await otto.isIn('a'), false);
+    assert.equal(await otto.isIn('b'), false);
   });
 
   it('another gateway cannot use up codes far in the future', async () => {

@@ -91,10 +91,8 @@ describe('a custom role', () => {
     ]);
     await roles.set({ name: 'desk', permissions: ['see-partners'] }, by());
     assert.deepEqual(await may('mails.list', 'pdf.reset', 'pdf.pairs'), [false, false, true]);
-    assert.deepEqual(
-      [null, 'town'].map((organisation) => permitted(['change-partners'], organisation).has('webmail.close')),
-      [true, false],
-    );
+    assert.equal(permitted(['change-partners'], null).has('webmail.close'), true);
+    assert.equal(permitted(['change-partners'], 'town').has('webmail.close'), false);
     await assert.rejects(roles.remove({ name: 'desk' }, by()), /assigned to operators/);
     await operators.setRoles({ id: 'hanna', roles: ['auditor'], ownRoles: [] }, by());
     await roles.remove({ name: 'desk' }, by());

@@ -97,9 +97,11 @@ describe('the services for a past time', () => {
   it('show an organisation only what it owned then and still owns', async () => {
     const seenBy = (name: string) =>
       past.withView(position, name, async ({ services: ports }) => (await ports.users.list(ALL)).total);
-    assert.deepEqual([await seenBy('town'), await seenBy('county')], [1, 0]);
+    assert.equal(await seenBy('town'), 1);
+    assert.equal(await seenBy('county'), 0);
     await giveDomainTo('county');
-    assert.deepEqual([await seenBy('town'), await seenBy('county')], [0, 0]);
+    assert.equal(await seenBy('town'), 0);
+    assert.equal(await seenBy('county'), 0);
   });
 });
 

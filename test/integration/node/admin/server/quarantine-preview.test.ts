@@ -118,10 +118,9 @@ describe('the preview of a quarantined message', () => {
     );
     const permissions = PERMISSIONS.map(({ name }) => name).filter((name) => may({ permissions: [name] }));
     assert.deepEqual(permissions, ['see-quarantined-content']);
-    assert.deepEqual(
-      ['queue.heldEverywhere', 'queue.release', 'queue.setPreview'].map((name) => may({ permissions }, name)),
-      [true, false, false],
-    );
+    assert.equal(may({ permissions }, 'queue.heldEverywhere'), true);
+    assert.equal(may({ permissions }, 'queue.release'), false);
+    assert.equal(may({ permissions }, 'queue.setPreview'), false);
     const procedure = ACCESS_RULES.procedures.find(({ name }) => name === 'queue.preview')!;
     assert.deepEqual(scopesAllowing(procedure), ['queue.preview']);
   });

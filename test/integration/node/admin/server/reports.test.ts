@@ -240,10 +240,13 @@ it('counts each recipient once by method and TLS, whatever the order of the reco
     'outgoing b.example tls 1',
     'outgoing c.example webmail 1',
   ]);
-  assert.deepEqual([result.outgoing.encrypted, result.outgoing.total, result.gaps], [5, 7, []]);
+  assert.equal(result.outgoing.encrypted, 5);
+  assert.equal(result.outgoing.total, 7);
+  assert.deepEqual(result.gaps, []);
   advanceTo(START_MS + HOUR_MS);
   const summary = await service.summary({ range: '24h' });
-  assert.deepEqual([summary.outgoing, summary.incoming], [result.outgoing, result.incoming]);
+  assert.deepEqual(summary.outgoing, result.outgoing);
+  assert.deepEqual(summary.incoming, result.incoming);
   assert.deepEqual(summary.unencrypted, [{ domain: 'b.example', count: 2 }]);
 });
 
@@ -335,7 +338,8 @@ it('counts the messages of demo mode only while it lasts', async (t) => {
   assert.deepEqual(brief(await report()), ['outgoing real.example pdf 1']);
   advanceTo(START_MS + HOUR_MS);
   const { outgoing, incoming } = await service.summary({ range: '24h' });
-  assert.deepEqual([outgoing.total, incoming.total], [1, 0]);
+  assert.equal(outgoing.total, 1);
+  assert.equal(incoming.total, 0);
 });
 
 it('counts only mail that has left: once, and in the month of its delivery', async (t) => {
@@ -384,7 +388,8 @@ it('keeps its counts when journals are moved or rotated, and names what is missi
     copyFileSync(file, `${file}.copy`);
     renameSync(`${file}.copy`, file);
   });
-  assert.deepEqual([brief(await report()), (await report()).gaps], [['outgoing a.example pdf 1'], []]);
+  assert.deepEqual(brief(await report()), ['outgoing a.example pdf 1']);
+  assert.deepEqual((await report()).gaps, []);
   const untilMs = START_MS + 3 * DAY_MS;
   await first.restart(() => {
     writeFileSync(
@@ -513,7 +518,8 @@ it('emails each month once, late if need be, and waits a while for a missing gat
   assert.match(email!.text, /gw-2 is not responding.*its\s+messages\s+since\s+\d{4}-\d\d-\d\d\s/s);
   assert.match(email!.text, /unencrypted mail:\r\n {2}a\.example: 1/);
   assert.ok(email!.text.includes(`filename="encryption-report-${MONTH}-incomplete.csv"`));
-  assert.deepEqual([(await run()).length, (await run()).length], [1, 0]);
+  assert.equal((await run()).length, 1);
+  assert.equal((await run()).length, 0);
 });
 
 it('counts a backlog from many domains without blocking the event loop', async (t) => {
@@ -525,6 +531,9 @@ it('counts a backlog from many domains without blocking the event loop', async (
   delay.enable();
   const { rows, outgoing } = await report();
   delay.disable();
-  assert.deepEqual([outgoing.pdf, rows.length, rows[0]?.domain, rows[0]?.pdf], [length, 10_001, null, 2000]);
+  assert.deepEqual(outgoing.pdf, length);
+  assert.equal(rows.length, 10_001);
+  assert.equal(rows[0]?.domain, null);
+  assert.equal(rows[0]?.pdf, 2000);
   assert.ok(delay.max / 1e6 < (performance.now() - startedMs) / 2, `blocked for ${delay.max / 1e6} ms`);
 });

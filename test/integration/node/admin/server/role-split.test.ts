@@ -197,8 +197,6 @@ it('lets each role change only its own kind of certificate, so that an import gi
   await call('carl', 'certificates.setTrust', { ...idOf(root), trust: 'trusted' });
   await call('ulla', 'certificates.assign', { ...idOf(bob), to: 'office@partner.example' });
   await call('ulla', 'certificates.revoke', { ...idOf(bob), why: 'unspecified' });
-  assert.deepEqual(
-    [anchors(), parts.models.certificates.get(bob.certificate.sha256)?.status],
-    [1, 'revoked'],
-  );
+  assert.equal(anchors(), 1);
+  assert.equal(parts.models.certificates.get(bob.certificate.sha256)?.status, 'revoked');
 });

@@ -49,7 +49,8 @@ describe('a session', () => {
   it('is valid on every gateway, records no event per request, and ends everywhere', async () => {
     const otto = await signedIn('otto');
     const before = await events();
-    assert.deepEqual([before.at(-1)?.kind, before.at(-1)?.actor], ['OperatorSignedIn', 'operator/otto']);
+    assert.equal(before.at(-1)?.kind, 'OperatorSignedIn');
+    assert.equal(before.at(-1)?.actor, 'operator/otto');
     for (const at of ['b', 'a', 'b'] as const) assert.ok(await otto.isIn(at));
     assert.equal((await events()).length, before.length);
     for (const _ of [1, 2]) {
@@ -84,7 +85,8 @@ describe('a session', () => {
     assert.equal(await otto.call('b', 'session.end', { id: annas }), 'unknown');
     assert.equal(await otto.call('b', 'signIn.endSession', { id: annas, reason: 'why not' }), 'FORBIDDEN');
     await otto.call('b', 'session.end', { id: own.find(({ isThis }) => !isThis)?.id });
-    assert.deepEqual([await other.isIn('a'), await otto.isIn('a')], [false, true]);
+    assert.equal(await other.isIn('a'), false);
+    assert.equal(await otto.isIn('a'), true);
     await anna.call('b', 'signIn.endSession', { id: own.find(({ isThis }) => isThis)?.id, reason: 'stolen' });
     assert.equal(await otto.isIn('a'), false);
   });
@@ -135,7 +137,8 @@ describe('an authenticator app', () => {
 
   it('is requested after the password, and each code works once across all gateways', async () => {
     const browser = two.browser();
-    assert.deepEqual([await browser.signIn('a', 'tina'), browser.cookie], ['second-step', '']);
+    assert.equal(await browser.signIn('a', 'tina'), 'second-step');
+    assert.equal(browser.cookie, '');
     assert.equal((await tina.call('a', 'session.confirm', { password: PASSWORD })).kind, 'second-step');
     for (const code of [nextCode(), recovery[0]]) {
       const both = await Promise.all(
@@ -171,7 +174,9 @@ describe('an authenticator app', () => {
     const rescuer = two.browser();
     assert.equal(await rescuer.signIn('a', id, { password }), 'signed-in');
     await two.restart('a');
-    assert.deepEqual([await rescuer.isIn('a'), await countAlerts('a'), await countAlerts('b')], [true, 1, 0]);
+    assert.equal(await rescuer.isIn('a'), true);
+    assert.equal(await countAlerts('a'), 1);
+    assert.equal(await countAlerts('b'), 0);
     two.log.isWritable = true;
     await rescuer.call('a', 'session.confirm', { password });
     assert.equal(
@@ -207,13 +212,15 @@ describe('a passkey', () => {
     assert.equal(await two.browser().signIn('b', 'paul', { passkey: unverified }), 'signed-in');
     assert.equal(await alone('b', await answer('get', { origin: 'https://gateway.example.net' })), 'wrong');
     const right = await answer('get');
-    assert.deepEqual([await alone('b', right), await alone('a', right)], ['signed-in', 'wrong']);
+    assert.equal(await alone('b', right), 'signed-in');
+    assert.equal(await alone('a', right), 'wrong');
   });
 
   it('works on a gateway that is cut off', async () => {
     await two.cut();
     const right = await answer('get');
-    assert.deepEqual([await alone('b', right), await alone('b', right)], ['signed-in', 'wrong']);
+    assert.equal(await alone('b', right), 'signed-in');
+    assert.equal(await alone('b', right), 'wrong');
     two.heal();
   });
 

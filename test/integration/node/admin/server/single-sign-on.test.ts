@@ -126,15 +126,16 @@ describe('an operator who is disabled at the provider', () => {
       const colleague = await signedIn();
       await pass(CHECK_INTERVAL_MS);
       assert.equal(provider.refreshes, 2, 'once per cluster');
-      assert.deepEqual([await nora.browser.isIn('b'), await nora.token.status()], [true, 200]);
+      assert.equal(await nora.browser.isIn('b'), true);
+      assert.equal(await nora.token.status(), 200);
       leader = leader === 'a' ? 'b' : 'a';
       provider.users.delete(nora.id);
       await pass(CHECK_INTERVAL_MS);
-      assert.deepEqual(
-        [await nora.browser.isIn('a'), await nora.browser.isIn('b'), await nora.token.status()],
-        [false, false, 401],
-      );
-      assert.deepEqual([await colleague.browser.isIn('b'), await colleague.token.status()], [true, 200]);
+      assert.equal(await nora.browser.isIn('a'), false);
+      assert.equal(await nora.browser.isIn('b'), false);
+      assert.equal(await nora.token.status(), 401);
+      assert.equal(await colleague.browser.isIn('b'), true);
+      assert.equal(await colleague.token.status(), 200);
       assert.equal((await nora.check())?.problem, 'invalid_grant: The account is disabled.');
       assert.deepEqual(await alertCodes(), ['sso-tokens-suspended']);
     });
@@ -154,10 +155,9 @@ describe('an operator who is disabled at the provider', () => {
     assert.equal(await nora.token.status(), 401, 'turning the checks off does not lift a refusal');
     nora.setClaims({ groups: ['it'] });
     await nora.visit();
-    assert.deepEqual(
-      [await nora.token.status(), await nora.browser.isIn('b'), await old.isIn('b')],
-      [200, true, false],
-    );
+    assert.equal(await nora.token.status(), 200);
+    assert.equal(await nora.browser.isIn('b'), true);
+    assert.equal(await old.isIn('b'), false);
   });
 });
 
@@ -172,13 +172,11 @@ describe('account checks', () => {
     assert.deepEqual((await nora.browser.call('b', 'session.current')).roles, ['auditor']);
     nora.setClaims({});
     await pass(CHECK_INTERVAL_MS);
-    assert.deepEqual([await nora.browser.isIn('b'), await nora.token.status()], [false, 401]);
+    assert.equal(await nora.browser.isIn('b'), false);
+    assert.equal(await nora.token.status(), 401);
     otto.setClaims({});
-    assert.deepEqual(
-      [await otto.visit(), await otto.token.status()],
-      ['no-role', 401],
-      'without waiting for a check',
-    );
+    assert.equal(await otto.visit(), 'no-role', 'without waiting for a check');
+    assert.equal(await otto.token.status(), 401, 'without waiting for a check');
   });
 
   it('notice a lost role if the provider refreshes the ID token only on request', async () => {
@@ -186,7 +184,8 @@ describe('account checks', () => {
     const nora = await signedIn();
     nora.setClaims({});
     await pass(CHECK_INTERVAL_MS);
-    assert.deepEqual([await nora.browser.isIn('b'), await nora.token.status()], [false, 401]);
+    assert.equal(await nora.browser.isIn('b'), false);
+    assert.equal(await nora.token.status(), 401);
   });
 
   for (const fault of ['isDown', 'isSecretExpired'] as const) {
@@ -205,12 +204,14 @@ describe('account checks', () => {
         fault === 'isDown' ? /no connection/ : /AADSTS7000222.*expired/,
       );
       await pass(MINUTE_MS);
-      assert.deepEqual([await nora.browser.isIn('a'), await nora.token.status()], [false, 200]);
+      assert.equal(await nora.browser.isIn('a'), false);
+      assert.equal(await nora.token.status(), 200);
       await pass(20 * HOUR_MS);
       assert.equal(await nora.token.status(), 401);
       provider[fault] = false;
       await pass(CHECK_INTERVAL_MS);
-      assert.deepEqual([await nora.token.status(), await alertCodes()], [200, []]);
+      assert.equal(await nora.token.status(), 200);
+      assert.deepEqual(await alertCodes(), []);
     });
   }
 
@@ -218,9 +219,11 @@ describe('account checks', () => {
     await use('withoutRefresh', { graceHours: 48 });
     const nora = await signedIn();
     await pass(48 * HOUR_MS);
-    assert.deepEqual([await nora.token.status(), await alertCodes()], [200, ['sso-tokens-unchecked']]);
+    assert.equal(await nora.token.status(), 200);
+    assert.deepEqual(await alertCodes(), ['sso-tokens-unchecked']);
     await pass(1);
-    assert.deepEqual([await nora.token.status(), await alertCodes()], [401, ['sso-tokens-suspended']]);
+    assert.equal(await nora.token.status(), 401);
+    assert.deepEqual(await alertCodes(), ['sso-tokens-suspended']);
   });
 
   it('wait for a majority, during which signing in still works', async () => {
@@ -228,11 +231,13 @@ describe('account checks', () => {
     const nora = await signedIn();
     two.log.isWritable = false;
     await pass(CHECK_INTERVAL_MS);
-    assert.deepEqual([await nora.visit(), provider.refreshes], ['signed-in', 0]);
+    assert.equal(await nora.visit(), 'signed-in');
+    assert.equal(provider.refreshes, 0);
     two.log.isWritable = true;
     await nora.visit();
     await pass(CHECK_INTERVAL_MS);
-    assert.deepEqual([provider.refreshes, await nora.browser.isIn('b')], [1, true]);
+    assert.equal(provider.refreshes, 1);
+    assert.equal(await nora.browser.isIn('b'), true);
   });
 
   it('record little, keep refresh tokens sealed, and never send them to another provider', async () => {
@@ -240,16 +245,15 @@ describe('account checks', () => {
     const nora = await signedIn();
     const before = (await events('ProviderAccountConfirmed')).length;
     for (let round = 0; round < 5; round++) await pass(CHECK_INTERVAL_MS);
-    assert.deepEqual(
-      [provider.refreshes, (await events('ProviderAccountConfirmed')).length - before],
-      [5, 1],
-    );
+    assert.equal(provider.refreshes, 5);
+    assert.equal((await events('ProviderAccountConfirmed')).length - before, 1);
     const stored = (await events('ProviderGrantReceived')).map(({ payload }) => Buffer.from(payload));
     assert.doesNotMatch(stored.join() + JSON.stringify(await two.all.a.port.state()), /refresh-[0-9a-f]{8}/);
     provider = providerStandIn('okta', () => two.clock.nowMs);
     await configure();
     await pass(CHECK_INTERVAL_MS);
-    assert.deepEqual([provider.refreshes, await nora.check()], [0, null]);
+    assert.equal(provider.refreshes, 0);
+    assert.equal(await nora.check(), null);
   });
 
   it('write nothing that an older version cannot read while they are off', async () => {
@@ -261,7 +265,8 @@ describe('account checks', () => {
     assert.equal((await events('ProviderGrantReceived')).length, before);
     assert.equal((await events('SignInProviderSet')).at(-1)?.schema, 1);
     await configure();
-    assert.deepEqual([await nora.token.status(), await alertCodes()], [200, ['sso-tokens-unchecked']]);
+    assert.equal(await nora.token.status(), 200);
+    assert.deepEqual(await alertCodes(), ['sso-tokens-unchecked']);
   });
 });
 
@@ -294,7 +299,8 @@ describe('re-authentication', () => {
     const { browser, visit } = await signedIn();
     const confirm = async (input: object) => (await browser.call('a', 'session.confirm', input)).kind;
     const beginApp = () => browser.call('a', 'session.beginApp', { host: 'x' });
-    assert.deepEqual([await confirm({}), await dangerous(browser)], ['use-provider', 'needs-confirmation']);
+    assert.equal(await confirm({}), 'use-provider');
+    assert.equal(await dangerous(browser), 'needs-confirmation');
     two.clock.nowMs += RECENT_AUTH_MS + 1;
     assert.equal(await beginApp(), 'needs-confirmation');
     assert.equal(await visit(true), 'needs-factor');
@@ -304,11 +310,10 @@ describe('re-authentication', () => {
     await visit();
     assert.equal(await browser.call('a', 'session.removeFactor', { factor: 'app' }), 'needs-confirmation');
     two.clock.nowMs += 30_000;
-    assert.deepEqual(
-      [await confirm({}), await confirm({ code: 'wrong' })],
-      ['second-step', 'wrong-second-step'],
-    );
-    assert.deepEqual([await confirm({ code: code() }), await dangerous(browser)], ['confirmed', undefined]);
+    assert.equal(await confirm({}), 'second-step');
+    assert.equal(await confirm({ code: 'wrong' }), 'wrong-second-step');
+    assert.equal(await confirm({ code: code() }), 'confirmed');
+    assert.equal(await dangerous(browser), undefined);
   });
 
   it('comes before the first factor if the provider can authenticate again', async () => {
@@ -316,7 +321,8 @@ describe('re-authentication', () => {
     const { browser, visit } = await signedIn();
     assert.equal(await browser.call('a', 'session.beginApp', { host: 'x' }), 'needs-confirmation');
     const before = browser.cookie;
-    assert.deepEqual([await visit(true), await dangerous(browser)], ['confirmed', undefined]);
+    assert.equal(await visit(true), 'confirmed');
+    assert.equal(await dangerous(browser), undefined);
     assert.notEqual(browser.cookie, before);
   });
 
@@ -341,14 +347,17 @@ describe('re-authentication', () => {
       const stolen = Object.assign(two.browser(), { cookie: anna.cookie });
       assert.equal(await anna.call('a', 'session.end', { id }), 'needs-confirmation');
       await anna.call('a', 'session.confirm', { password: PASSWORD, replaceCookie: true });
-      assert.deepEqual([await dangerous(anna), await dangerous(stolen)], [undefined, 'needs-confirmation']);
+      assert.equal(await dangerous(anna), undefined);
+      assert.equal(await dangerous(stolen), 'needs-confirmation');
       two.clock.nowMs += TOKEN_OVERLAP_MS + 1;
-      assert.deepEqual([await anna.isIn('b'), await stolen.isIn('b')], [true, false], `round ${round}`);
+      assert.equal(await anna.isIn('b'), true, `round ${round}`);
+      assert.equal(await stolen.isIn('b'), false, `round ${round}`);
     }
     await anna.call('a', 'session.end', { id });
     const copy = Object.assign(two.browser(), { cookie: anna.cookie });
     await anna.call('a', 'session.signOut', {});
-    assert.deepEqual([await other.isIn('b'), await copy.isIn('b')], [false, false]);
+    assert.equal(await other.isIn('b'), false);
+    assert.equal(await copy.isIn('b'), false);
   });
 });
 

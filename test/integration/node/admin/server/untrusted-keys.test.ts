@@ -41,9 +41,11 @@ describe('an external CA', () => {
     const next = await take(below.certificate.der);
     const again = await take(root.certificate.der);
     for (const { note } of [top, next, again]) assert.match(note, /until you trust it/);
-    assert.deepEqual([await isUsable(top.id), await isUsable(next.id)], [false, false]);
+    assert.equal(await isUsable(top.id), false);
+    assert.equal(await isUsable(next.id), false);
     await certificates.setTrust({ id: top.id!, trust: 'trusted' }, by());
-    assert.deepEqual([await isUsable(top.id), await isUsable(next.id)], [true, true]);
+    assert.equal(await isUsable(top.id), true);
+    assert.equal(await isUsable(next.id), true);
   });
 });
 

@@ -53,7 +53,9 @@ describe('webmail administration', () => {
     await port.addServer({ name: 'dmz', token: `  ${TOKEN.slice(0, 40)}\n${TOKEN.slice(40)} ` }, by);
     const [server, ...others] = await port.servers();
     assert.deepEqual(others, []);
-    assert.deepEqual([server?.name, server?.host, server?.port], ['dmz', 'mail.example.org', 8446]);
+    assert.equal(server?.name, 'dmz');
+    assert.equal(server?.host, 'mail.example.org');
+    assert.equal(server?.port, 8446);
     assert.equal(server?.health, null, 'nobody has looked yet');
     await assert.rejects(port.addServer({ name: 'dmz', token: TOKEN }, real.by('netta')), {
       code: 'not-allowed',

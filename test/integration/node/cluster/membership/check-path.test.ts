@@ -37,7 +37,8 @@ describe('the check of the path between two gateways', () => {
       probed.push(...endpoints.map(({ port }) => port));
       return connectBack(endpoints);
     });
-    assert.deepEqual([findings, probed], [[], ports]);
+    assert.deepEqual(findings, []);
+    assert.deepEqual(probed, ports);
     const afterwards = await connectBack(ports.map((port) => ({ host: HOST, port })));
     assert.deepEqual(new Set(afterwards), new Set(['ECONNREFUSED']));
   });

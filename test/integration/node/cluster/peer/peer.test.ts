@@ -129,7 +129,8 @@ describe('a request between gateways', () => {
   it('times out, and reveals nothing about an internal error', async () => {
     const ask = clientOf(await authority.tlsOf(SECOND));
     const fault = await ask({ method: 'GET', path: '/broken' });
-    assert.deepEqual([fault.status, fault.body.toString()], [500, '']);
+    assert.equal(fault.status, 500);
+    assert.equal(fault.body.toString(), '');
     assert.equal((await ask({ method: 'GET', path: '/nowhere' })).status, 404);
     await assert.rejects(
       ask({ method: 'GET', path: '/endless', timeoutMs: 100 }),

@@ -59,7 +59,8 @@ describe('a message with a copy', () => {
       assert.equal(holder.length, 1);
       assert.deepEqual(readFileSync(join(holder[0]!.layout.shadow, 'a', '1', sgf(id))), octets);
     }
-    assert.deepEqual([a.shadow.counts().mirrored, a.shadow.counts().unmirrored], [2, 0]);
+    assert.equal(a.shadow.counts().mirrored, 2);
+    assert.equal(a.shadow.counts().unmirrored, 0);
   });
 
   it('also gets one if an external user wrote it in a browser, with photos', async () => {

@@ -36,7 +36,8 @@ describe('messages on gateways that are partitioned, paused and restarted', () =
   it(`are never delivered by their former owner, and never lost (seeds ${first} to ${last})`, async () => {
     const outcomes = await worlds(first, last);
     for (const { seed, violations, lost } of outcomes) {
-      assert.deepEqual([violations, lost], [[], []], `SEALGATE_SEED=${seed}`);
+      assert.deepEqual(violations, [], `SEALGATE_SEED=${seed}`);
+      assert.deepEqual(lost, [], `SEALGATE_SEED=${seed}`);
     }
     if (SEALGATE_SEED) return;
     const total = (what: 'accepted' | 'adopted' | 'doubled' | 'promises'): number =>
@@ -62,7 +63,8 @@ describe('messages on a pair without a witness', () => {
   it(`are never lost, and delivered by their former owner only while the two are apart (seeds ${first} to ${last})`, async () => {
     const outcomes = await worlds(first, last, { pair: true });
     for (const { seed, violations, lost } of outcomes) {
-      assert.deepEqual([violations, lost], [[], []], `SEALGATE_SEED=${seed}`);
+      assert.deepEqual(violations, [], `SEALGATE_SEED=${seed}`);
+      assert.deepEqual(lost, [], `SEALGATE_SEED=${seed}`);
     }
     if (SEALGATE_SEED) return;
     assert.ok(

@@ -90,13 +90,8 @@ describe('a gateway that has taken over another one', () => {
       ask('d', 'grant', { of: 'a', epoch: 2, ids }),
       ask('a', 'adopted', { since: 1, epoch: 3, ids }),
     ]);
-    assert.deepEqual(
-      [toB, toD],
-      [
-        { granted: ids, taken: [] },
-        { granted: [], taken: ids },
-      ],
-    );
+    assert.deepEqual(toB, { granted: ids, taken: [] });
+    assert.deepEqual(toD, { granted: [], taken: ids });
     assert.deepEqual(toA, { ids, claimants: [], granted: [{ node: 'b', ids }] });
   });
 });

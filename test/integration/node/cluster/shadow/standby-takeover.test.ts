@@ -92,15 +92,18 @@ describe('the standby of a pair', { concurrency: true }, () => {
     await world.stop('b');
     await world.start('b');
     await world.until(async () => (await world.cluster.at('b').verdicts(later))[0] === 'proceed', 'fenced');
-    assert.deepEqual([standbyOf(world).takenOver, standbyOf(world).heldFor], [3, []]);
+    assert.equal(standbyOf(world).takenOver, 3);
+    assert.deepEqual(standbyOf(world).heldFor, []);
     world.cluster.cutLink('a', 'b');
     await world.start('a');
     assert.deepEqual(await world.cluster.at('a').verdicts(later, sent), ['wait', 'wait']);
     healLine(world);
     await world.check('the voter returns');
-    assert.deepEqual([world.ownerOf(quarantined).node, world.ownerOf(later).node], ['b', 'b']);
+    assert.equal(world.ownerOf(quarantined).node, 'b');
+    assert.equal(world.ownerOf(later).node, 'b');
     assert.deepEqual(await world.cluster.at('a').verdicts(later, sent), ['drop', 'drop']);
-    assert.deepEqual([standbyOf(world).takenOver, standbyOf(world).takeover], [0, null]);
+    assert.equal(standbyOf(world).takenOver, 0);
+    assert.equal(standbyOf(world).takeover, null);
   });
 
   it('takes nothing during a short restart of the voter', async (t) => {
@@ -111,7 +114,8 @@ describe('the standby of a pair', { concurrency: true }, () => {
     await voterReturns(world);
     await world.until(async () => (await world.cluster.at('a').verdicts(id))[0] === 'proceed', 'fenced');
     await world.check('restart');
-    assert.deepEqual([world.ownerOf(id).node, standbyOf(world).adopted], ['a', 0]);
+    assert.equal(world.ownerOf(id).node, 'a');
+    assert.equal(standbyOf(world).adopted, 0);
   });
 
   for (const outlook of ['never', 'older-release'] as const) {
@@ -123,10 +127,9 @@ describe('the standby of a pair', { concurrency: true }, () => {
       await voterDies(world);
       await world.until(() => standbyOf(world).takeover !== null, 'no outlook');
       const { takeover, heldFor, adopted } = standbyOf(world);
-      assert.deepEqual(
-        [takeover, heldFor, adopted],
-        [{ node: 'a', outlook, atMs: null }, [{ node: 'a', messages: 1 }], 0],
-      );
+      assert.deepEqual(takeover, { node: 'a', outlook, atMs: null });
+      assert.deepEqual(heldFor, [{ node: 'a', messages: 1 }]);
+      assert.equal(adopted, 0);
     });
   }
 
@@ -221,7 +224,8 @@ describe('the standby of a pair', { concurrency: true }, () => {
     await untilOn(world, 'b', [waiting]);
     healLine(world);
     await world.check('heal');
-    assert.deepEqual([world.ownerOf(since).node, standbyOf(world).adopted], ['a', 1]);
+    assert.equal(world.ownerOf(since).node, 'a');
+    assert.equal(standbyOf(world).adopted, 1);
   });
 
   it('keeps the messages that it accepted during a cut, although their copies arrive before its new lease', async (t) => {
@@ -239,7 +243,8 @@ describe('the standby of a pair', { concurrency: true }, () => {
     assert.deepEqual(cluster.spoolOf('b'), { epoch: 1, owner: 'b' });
     healLine(world);
     await world.check('heal');
-    assert.deepEqual([world.ownerOf(id).node, cluster.at('a').shadow.counts().adopted], ['b', 0]);
+    assert.equal(world.ownerOf(id).node, 'b');
+    assert.equal(cluster.at('a').shadow.counts().adopted, 0);
   });
 
   it('keeps what it took over when the voter is removed, and reports it when that machine rejoins', async (t) => {

@@ -127,7 +127,8 @@ describe('waiting messages', { concurrency: true }, () => {
     for (const step of [() => world.fail('a'), () => world.drain('b')]) {
       await step();
       await world.until(() => [stopped, other].every((id) => isOnHold(id) !== undefined), 'not queued');
-      assert.deepEqual([stopped, other].map(isOnHold), [true, false]);
+      assert.equal(isOnHold(stopped), true);
+      assert.equal(isOnHold(other), false);
     }
   });
 });
@@ -170,10 +171,9 @@ describe('what an operator has deleted', { concurrency: true }, () => {
       () => 'not adopted',
     );
     const { recipients, bounced, sentIds } = readPriorProgress(layout, id)!;
-    assert.deepEqual(
-      [[...recipients], [...bounced], sentIds.has(notice)],
-      [[QUARANTINED, LATER], [QUARANTINED_TOO], true],
-    );
+    assert.deepEqual([...recipients], [QUARANTINED, LATER]);
+    assert.deepEqual([...bounced], [QUARANTINED_TOO]);
+    assert.equal(sentIds.has(notice), true);
   });
 });
 
@@ -189,11 +189,10 @@ describe('a gateway that is restored from a backup', { concurrency: true }, () =
       'not reported',
     );
     await restore();
-    assert.deepEqual([world.ownerOf(before).node, world.ownerOf(after).node], ['a', 'b']);
-    assert.deepEqual(
-      [quarantinedRecipients(world, after), world.delivered],
-      [[QUARANTINED], [`${after} ${NOW}`]],
-    );
+    assert.equal(world.ownerOf(before).node, 'a');
+    assert.equal(world.ownerOf(after).node, 'b');
+    assert.deepEqual(quarantinedRecipients(world, after), [QUARANTINED]);
+    assert.deepEqual(world.delivered, [`${after} ${NOW}`]);
     await world.accept('a', LATER);
   });
 
@@ -223,6 +222,7 @@ describe('a removed gateway', () => {
     assert.deepEqual(await removed.verdicts(copied, alone), ['wait', 'wait']);
     assert.equal(removed.shadow.counts().refusing, true);
     const joined = await world.replace('a', 'same');
-    assert.deepEqual([world.ownerOf(copied).node, world.ownerOf(alone).node], ['b', joined]);
+    assert.equal(world.ownerOf(copied).node, 'b');
+    assert.deepEqual(world.ownerOf(alone).node, joined);
   });
 });

@@ -57,7 +57,8 @@ const OPTIONS = { cases: 300, share: 1 / RUNS, seed: SEED, tokens: TOKENS, mutat
 async function assertIntact(corpus: readonly Buffer[]): Promise<void> {
   for (const file of corpus) {
     const { text, causes } = await readWithinLimits(file);
-    assert.deepEqual([text.includes(MARKER), causes], [true, []]);
+    assert.equal(text.includes(MARKER), true);
+    assert.deepEqual(causes, []);
   }
 }
 
@@ -101,7 +102,8 @@ describe(`a mutated archive, seed ${SEED}`, () => {
     for (const format of ['ustar', 'gnu', 'pax']) {
       const file = archive('files.tar', 'tar', `--format=${format}`, `--transform=s,b.txt,${path},`, '-cf');
       const { text, causes } = await readWithinLimits(file);
-      assert.deepEqual([text.includes(path), causes], [true, []], format);
+      assert.equal(text.includes(path), true, format);
+      assert.deepEqual(causes, [], format);
     }
   });
 

@@ -75,7 +75,8 @@ describe('the document reader', () => {
       calls += 1;
       return read(request);
     });
-    assert.deepEqual([found, calls], [['body 1'], 1]);
+    assert.deepEqual(found, ['body 1']);
+    assert.equal(calls, 1);
   });
 
   it('reports a long text that decodes wrongly', async () => {
@@ -275,7 +276,8 @@ describe('a document process', () => {
 
   it('does not count the time without a processor', async (t) => {
     const { unreadable, cpuTimeMs } = await started(t).read(request('sleep 600', { timeoutMs: 500 }));
-    assert.deepEqual([unreadable, cpuTimeMs < 500], [[], true]);
+    assert.deepEqual(unreadable, []);
+    assert.ok(cpuTimeMs < 500);
   });
 
   it('keeps a process free of the searches for drafts', async (t) => {

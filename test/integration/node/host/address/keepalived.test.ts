@@ -190,7 +190,8 @@ test("outgoing connections use the machine's own address, also after DHCP has as
   second.setReady(false);
   first.machine.ip('-batch', batch);
   await servedBy(first);
-  assert.deepEqual([sourceOf('192.0.2.99'), sourceOf('2001:db8::99')], ['192.0.2.1', '2001:db8::1']);
+  assert.equal(sourceOf('192.0.2.99'), '192.0.2.1');
+  assert.equal(sourceOf('2001:db8::99'), '2001:db8::1');
   second.setReady(true);
 });
 

@@ -21,7 +21,8 @@ it('records a crash only if the gateway was running, and knows which processes a
   first.gatewayReady();
   first.processDown('send', true);
   first.processDown('web', false);
-  assert.deepEqual([starting(), starting(Date.now() + 120_000)], [['send'], []]);
+  assert.deepEqual(starting(), ['send']);
+  assert.deepEqual(starting(Date.now() + 120_000), []);
   start(); // It fails again before it is ready.
   const third = start();
   third.gatewayReady();

@@ -145,5 +145,6 @@ it('hands a running process new settings, and reports those that it rejects', as
   const reload = (hostname: string) => monitor.waitFor([child.reload({ ...settings, hostname })]);
   assert.deepEqual(await reload('bad.example'), [{ name: 'fetch', problem: 'bad name' }]);
   assert.deepEqual(await reload('good.example'), []);
-  assert.deepEqual([child.canReload(settings), child.getPid()], [true, pid]);
+  assert.equal(child.canReload(settings), true);
+  assert.deepEqual(child.getPid(), pid);
 });

@@ -216,7 +216,9 @@ describe('the data folder of a single-user version', {
     symlinkSync(folder, layout.scratch);
     lchownSync(layout.scratch, users.protect.uid, users.protect.gid);
     assert.throws(() => applyPermissions(layout, users), /scratch has to be a folder/);
-    assert.deepEqual([statSync(outside).uid, statSync(folder).uid, readers(outside)], [0, 0, []]);
+    assert.equal(statSync(outside).uid, 0);
+    assert.equal(statSync(folder).uid, 0);
+    assert.deepEqual(readers(outside), []);
   });
 
   it('has settings that every process can read, and secrets only for those that need them', () => {
@@ -234,7 +236,8 @@ describe('the data folder of a single-user version', {
       ALL_PROCESSES.filter((who) => may(who, ': >>"$0"', file)),
       ['web'],
     );
-    assert.deepEqual([readers(pin), readers(outside)], [['hsm'], []]);
+    assert.deepEqual(readers(pin), ['hsm']);
+    assert.deepEqual(readers(outside), []);
     assert.equal(statSync(dirname(file)).mode & 0o1000, 0, 'not sticky');
     writeFileSync(file, 'node: other\n');
     chmodSync(file, 0o444);

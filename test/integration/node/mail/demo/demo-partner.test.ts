@@ -108,13 +108,16 @@ describe('the partner reads', () => {
     const { view } = await read(raw, knownCa());
     assert.equal(view.subject, 'Plans');
     assert.equal(view.text, 'Grüße, the plans\n');
-    assert.deepEqual([view.encryption, view.signature, view.problem], ['opened', 'valid', null]);
+    assert.equal(view.encryption, 'opened');
+    assert.equal(view.signature, 'valid');
+    assert.equal(view.problem, null);
     assert.equal(view.signerAddress, DEMO_USER);
   });
 
   it('a signature by an unknown signer, by another sender or over altered text, and reports it as such', async () => {
     const stranger = await read(mailFromAlice(signedByAlice()));
-    assert.deepEqual([stranger.view.signature, stranger.view.problem], ['not-verified', 'not-trusted']);
+    assert.equal(stranger.view.signature, 'not-verified');
+    assert.equal(stranger.view.problem, 'not-trusted');
     const known = knownCa();
     const forged = await read(mailFromAlice(signedByAlice(), 'carol@example.org'), known);
     assert.equal(forged.view.problem, 'address-mismatch');
@@ -125,12 +128,14 @@ describe('the partner reads', () => {
 
   it('nothing that is for someone else', async () => {
     const { view } = await read(mailFromAlice(signedByAlice()), NOBODY, ['carol@elsewhere.example']);
-    assert.deepEqual([view.encryption, view.text], ['not-opened', '']);
+    assert.equal(view.encryption, 'not-opened');
+    assert.equal(view.text, '');
   });
 
   it('an unencrypted message, and input that is not a message', async () => {
     const clear = await read(Buffer.from(`From: a@example.org\r\nSubject: Hi\r\n${CONTENT}`));
-    assert.deepEqual([clear.view.encryption, clear.view.signature], ['none', 'none']);
+    assert.equal(clear.view.encryption, 'none');
+    assert.equal(clear.view.signature, 'none');
     assert.equal(clear.view.subject, 'Hi');
     const broken = await read(Buffer.from([0, 255, 13, 10]));
     assert.equal(broken.view.encryption, 'none');
@@ -142,7 +147,8 @@ describe('the partner replies', () => {
     const raw = mailFromAlice(signedByAlice());
     const request = { raw, recipients: [DEMO_PARTNER], trustStore: NOBODY, atMs: now };
     const answer = await replyAsPartner(layout, partner, DEMO_USER, request);
-    assert.deepEqual([answer.from, answer.to], [DEMO_PARTNER, DEMO_USER]);
+    assert.deepEqual(answer.from, DEMO_PARTNER);
+    assert.deepEqual(answer.to, DEMO_USER);
     assert.match(Buffer.from(answer.raw).toString('latin1'), /^Subject: Re: Plans\r$/m);
     alice.file('answer.eml', Buffer.from(answer.raw));
     const opened = alice.run([
@@ -181,7 +187,8 @@ describe('the partner replies', () => {
       const trustStore = { caCertificates: [], openPgpKeys: [key] };
       const request = { raw, recipients: [DEMO_PARTNER_PGP], trustStore, atMs: now };
       const { view } = await readAsPartner(layout, partner, request);
-      assert.deepEqual([view.encryption, view.signature], ['opened', 'valid']);
+      assert.equal(view.encryption, 'opened');
+      assert.equal(view.signature, 'valid');
       assert.equal(view.text, 'Grüße, the plans\n');
       const answer = Buffer.from((await replyAsPartner(layout, partner, DEMO_USER, request)).raw);
       const armour = /-----BEGIN PGP MESSAGE[\s\S]*END PGP MESSAGE-----/.exec(answer.toString('latin1'))?.[0];

@@ -43,10 +43,9 @@ describe('the mailbox', () => {
     await submit(port, { from: 'a@example.org', to: ['b@elsewhere.example'], mail: MAIL });
     await submit(port, { from: '', to: ['c@elsewhere.example'], mail: MAIL.replace('folded', 'second') });
     const [second, first] = await ipc.call<StoredMessage[]>('list', {});
-    assert.deepEqual(
-      [first?.sender, first?.recipients, first?.subject],
-      ['a@example.org', ['b@elsewhere.example'], 'folded subject'],
-    );
+    assert.equal(first?.sender, 'a@example.org');
+    assert.deepEqual(first?.recipients, ['b@elsewhere.example']);
+    assert.equal(first?.subject, 'folded subject');
     assert.equal(second?.sender, null);
     const { raw } = await ipc.call<{ raw: Uint8Array }>('get', { id: first?.id });
     assert.equal(Buffer.from(raw).toString(), MAIL);
@@ -87,7 +86,8 @@ describe('the mailbox', () => {
       .build();
     await submit(port, { from: 'a@example.org', to: ['b@elsewhere.example'], mail: mail.toString() });
     const [newest] = await ipc.call<StoredMessage[]>('list', {});
-    assert.deepEqual([newest?.protection, newest?.kind], ['clear', 'message']);
+    assert.equal(newest?.protection, 'clear');
+    assert.equal(newest?.kind, 'message');
   });
 
   it('keeps no message on disk', () => {

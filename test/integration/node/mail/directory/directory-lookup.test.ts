@@ -147,10 +147,9 @@ describe('an on-demand directory lookup', () => {
     fixture.timeoutMs = 200;
     await fixture.people.prefetch([zoe]);
     const { unknown } = fixture.people.getUserFacts(zoe);
-    assert.deepEqual(
-      [unknown?.because, unknown?.otherwise, unknown?.waitMs],
-      ['silent', 'hold', 10 * MINUTE],
-    );
+    assert.equal(unknown?.because, 'silent');
+    assert.equal(unknown?.otherwise, 'hold');
+    assert.deepEqual(unknown?.waitMs, 10 * MINUTE);
     assert.match(fixture.people.listFactsByDirectory(zoe)[0]?.outage ?? '', /no answer within 200 ms/);
     const { length } = fixture.searches;
     await fixture.people.prefetch([zoe, 'another@example.org']);

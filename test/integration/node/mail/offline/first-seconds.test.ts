@@ -60,5 +60,6 @@ it('is put aside at once if offline operation has ended', async () => {
     calls++;
     return createPdfPasswordHandler(ports())(firstMessage());
   })(null);
-  assert.deepEqual([response.kind, calls], ['deferred', 1]);
+  assert.equal(response.kind, 'deferred');
+  assert.equal(calls, 1);
 });

@@ -259,9 +259,11 @@ describe('waiting messages without a majority', () => {
     const other = quarantine(['voter', 'standby']);
     await cut();
     await queue('standby').act({ act: 'drop', id: deleted.id }, by());
-    assert.deepEqual([deleted.isOn('standby'), deleted.isOn('voter')], [false, true]);
+    assert.equal(deleted.isOn('standby'), false);
+    assert.equal(deleted.isOn('voter'), true);
     assert.deepEqual(await heal(), []);
-    assert.deepEqual([deleted.isOn('voter'), other.isOn('voter')], [false, true]);
+    assert.equal(deleted.isOn('voter'), false);
+    assert.equal(other.isOn('voter'), true);
     // The standby's copy reflects it, so it is no reason for the voter to keep its own.
     const { ledger } = pair.voter;
     assert.deepEqual((await loadOperatorActions(ledger, deleted.spoolId)).deleted, [OTTO]);

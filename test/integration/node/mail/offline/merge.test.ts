@@ -176,7 +176,8 @@ describe('PDF passwords made offline', () => {
     await heal();
     assert.equal(await on.current('voter', 'five@partner.example'), null);
     assert.equal(pair.voter.models.pdf.getInvitation(SENDER, 'five@partner.example').status, 'open');
-    assert.deepEqual([await isVotersUsed(), await isStandbysUsed()], [false, true]);
+    assert.equal(await isVotersUsed(), false);
+    assert.equal(await isStandbysUsed(), true);
   });
 
   it("keep the other side's registration from releasing the messages that wait here", async () => {
@@ -222,7 +223,8 @@ describe('PDF passwords made offline', () => {
     await heal();
     assert.equal(await on.current('voter', 'six@partner.example'), null);
     const isNewUsed = await invite('voter', 'six@partner.example');
-    assert.deepEqual([await isOldUsed(), await isNewUsed()], [true, false]);
+    assert.equal(await isOldUsed(), true);
+    assert.equal(await isNewUsed(), false);
   });
 
   it('are erased with the recipient after the merge', async () => {
@@ -280,8 +282,10 @@ describe("an external user's key that was found offline", () => {
       assert.equal(statusOf('standby', fingerprint), 'trusted');
     }
     await heal();
-    for (const side of ['voter', 'standby'] as const)
-      assert.deepEqual([statusOf(side, kept), statusOf(side, distrusted)], ['trusted', 'distrusted']);
+    for (const side of ['voter', 'standby'] as const) {
+      assert.equal(statusOf(side, kept), 'trusted');
+      assert.equal(statusOf(side, distrusted), 'distrusted');
+    }
   });
 
   it("keeps its owner's revocation even if the other side imported it too", async () => {

@@ -149,7 +149,8 @@ describe('a mobile number given offline', () => {
     await on.pdf('voter', 'five@partner.example');
     await on.erase('five@partner.example');
     await heal();
-    assert.deepEqual([await stored('five@partner.example'), await notified()], [null, []]);
+    assert.equal(await stored('five@partner.example'), null);
+    assert.deepEqual(await notified(), []);
   });
 });
 
@@ -182,10 +183,8 @@ describe('the notice about a PDF', () => {
     await heal();
     assert.equal((await sendPdf('standby', 'six@partner.example')).issuedAtMs, issuedAtMs);
     assert.equal((await sendPdf('standby', 'seven@partner.example')).issuedAtMs, undefined);
-    assert.deepEqual(
-      [isNoticeDue('six@partner.example'), isNoticeDue('seven@partner.example')],
-      [true, false],
-    );
+    assert.equal(isNoticeDue('six@partner.example'), true);
+    assert.equal(isNoticeDue('seven@partner.example'), false);
     await on.voidPassword('voter', 'six@partner.example');
     await on.caughtUp('voter');
     await sendPdf('voter', 'six@partner.example');
@@ -228,7 +227,8 @@ describe('the notice about a PDF', () => {
     assert.equal((await sendPdf('standby', pending)).isNew, false);
     await abandon('standby.1.GONE');
     const next = await sendPdf('standby', pending);
-    assert.deepEqual([next.isNew, next.version === first.version], [true, false]);
+    assert.equal(next.isNew, true);
+    assert.notEqual(next.version, first.version);
     assert.equal((await sendPdf('standby', served)).isNew, false);
     await heal();
     assert.equal((await sendPdf('voter', pending)).version, next.version);
@@ -251,6 +251,7 @@ describe('the notice about a PDF', () => {
     await sendPdf('voter', 'shared@partner.example', {}, 'voter.1.SHARED');
     const state = { reasons: new Map([['voter.1.SHARED', 'no time stamp yet']]) };
     const second = await sendPdf('voter', 'shared@partner.example', { state });
-    assert.deepEqual([second.isNew, second.issuedAtMs !== undefined], [false, true]);
+    assert.equal(second.isNew, false);
+    assert.notEqual(second.issuedAtMs, undefined);
   });
 });

@@ -432,7 +432,10 @@ describe('a webmail account that was opened offline', () => {
     await bothSides(pair).erase(address);
     await publish('voter');
     const [{ record } = assert.fail(), ...more] = await heal();
-    assert.deepEqual([record.mailbox, record.isClosed, record.lock, more], [offline.name, true, null, []]);
+    assert.deepEqual(record.mailbox, offline.name);
+    assert.equal(record.isClosed, true);
+    assert.equal(record.lock, null);
+    assert.deepEqual(more, []);
     assert.ok(record.publicKey !== offline.publicKey && record.series > offline.password);
     assert.deepEqual(await pair.voter.ledger.readStream(accountStream(offline)), []);
     const discarded = accountStream({ ...offline, address: 'erased@invalid' });
@@ -451,7 +454,8 @@ describe('an existing webmail account without a majority', () => {
     await report('standby', account, { note: 'language', language: 'fr' });
     assert.equal(await destination('standby', address), account.name);
     await heal();
-    assert.deepEqual([rowsOf(address), latest(account).language], [['chosen'], 'fr']);
+    assert.deepEqual(rowsOf(address), ['chosen']);
+    assert.equal(latest(account).language, 'fr');
   });
 
   it('keeps the messages delivered after its invitation was accepted, although the deadline passes on the other side', async () => {
@@ -468,7 +472,8 @@ describe('an existing webmail account without a majority', () => {
     pair.real.advance(2 * 86_400_000);
     assert.deepEqual(await publish('voter'), []);
     await heal();
-    assert.deepEqual([rowsOf(accepted), rowsOf(unused)], [['chosen'], ['closed']]);
+    assert.deepEqual(rowsOf(accepted), ['chosen']);
+    assert.deepEqual(rowsOf(unused), ['closed']);
     assert.equal(latest(account).publicKey, account.publicKey);
   });
 
@@ -584,7 +589,9 @@ describe('an existing webmail account without a majority', () => {
     assert.equal((await publish('standby')).filter((delivery) => 'change' in delivery).length, 2);
     await heal();
     const { expire, withdraw } = await loadMessageStatus(pair.voter, copy.item);
-    assert.deepEqual([expire?.untilMs, expire?.outcome, withdraw?.outcome], [atMs + 1000, 'read', 'read']);
+    assert.deepEqual(expire?.untilMs, atMs + 1000);
+    assert.equal(expire?.outcome, 'read');
+    assert.equal(withdraw?.outcome, 'read');
   });
 });
 

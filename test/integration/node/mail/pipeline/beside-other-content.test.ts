@@ -116,10 +116,8 @@ describe('content that is encrypted beside other content', () => {
         /^We offer 4711 €\s+----- End of the encrypted and signed text.*External sender/s,
       );
       assert.doesNotMatch(shown(mail), /<a |PGP MESSAGE/);
-      assert.deepEqual(
-        [mail.status, mail.subject],
-        ['decrypted-not-verified', '[only partly encrypted, only partly signed] plans'],
-      );
+      assert.equal(mail.status, 'decrypted-not-verified');
+      assert.equal(mail.subject, '[only partly encrypted, only partly signed] plans');
       assert.doesNotMatch(mail.report, /tampering/);
     });
   }
@@ -248,7 +246,8 @@ describe('content that is encrypted beside other content', () => {
   it('keeps its hidden subject even if it has no text', async () => {
     const content = `Subject: Merger\r\n${encoded('application/pdf; name=a.pdf', Buffer.from('%PDF'))}`;
     const { files } = await read(mixed(BANNER, smime(content)));
-    assert.deepEqual([String(files['decrypted-message.txt']), String(files['a.pdf'])], ['Merger', '%PDF']);
+    assert.equal(String(files['decrypted-message.txt']), 'Merger');
+    assert.equal(String(files['a.pdf']), '%PDF');
     assert.match(shown(await read(mixed(BANNER, smime(content, bob)))), /^Merger/);
   });
 
@@ -262,13 +261,15 @@ describe('content that is encrypted beside other content', () => {
     const block = (i: number): string =>
       `-----BEGIN PGP MESSAGE-----\n\nhQEMAwAAAAA${10_000 + i}\n-----END PGP MESSAGE-----\n`;
     const { version } = await read(text(Array.from({ length: 5000 }, (_, i) => block(i)).join('')));
-    assert.deepEqual([version.verdict.layers.length, version.verdict.left?.length], [20, 1]);
+    assert.equal(version.verdict.layers.length, 20);
+    assert.equal(version.verdict.left?.length, 1);
   });
 
   it('shares one limit between all levels of nesting', async () => {
     const nest = (entity: string): string => pgpEncrypted(pgp(mixed(...Array<string>(6).fill(entity))));
     const { verdict } = (await read(nest(nest(nest(pgpEncrypted(pgp(text(SECRET)))))))).version;
-    assert.deepEqual([verdict.layers.length, verdict.encryption], [61, 'not-opened']);
+    assert.equal(verdict.layers.length, 61);
+    assert.equal(verdict.encryption, 'not-opened');
   });
 
   it('is decrypted even if another block is not for the recipient', async () => {
@@ -393,7 +394,8 @@ describe('HTML around the ciphertext', () => {
 
   it('does not get armour in an attribute decrypted', async () => {
     const mail = await read(html(`<img src="http://evil.example/\n${armour()}">`));
-    assert.deepEqual([mail.status, mail.version.isUnwrapped], ['not-opened', false]);
+    assert.equal(mail.status, 'not-opened');
+    assert.equal(mail.version.isUnwrapped, false);
   });
 
   it('that cannot be disarmed keeps even signed plaintext out of the body', async () => {
@@ -433,7 +435,8 @@ describe('HTML around the ciphertext', () => {
   it('does not release OpenPGP without integrity protection', async () => {
     const block = stage.gpg(['--armor', '--rfc2440', '--cipher-algo', 'AES', '--encrypt'], SECRET).toString();
     const mail = await read(html(`Hello${asGmail(block)}`));
-    assert.deepEqual([mail.status, mail.version.isUnwrapped], ['not-opened', false]);
+    assert.equal(mail.status, 'not-opened');
+    assert.equal(mail.version.isUnwrapped, false);
   });
 });
 

@@ -38,10 +38,9 @@ describe('PGP/MIME that was converted to multipart/mixed', () => {
 
   it('counts as intact behind the placeholder of Proton Mail Bridge', async () => {
     const read = await converted('Empty Message');
-    assert.deepEqual(
-      [read.status, read.subject, read.text.trim()],
-      ['decrypted-verified', 'the real subject', 'secret plans'],
-    );
+    assert.equal(read.status, 'decrypted-verified');
+    assert.equal(read.subject, 'the real subject');
+    assert.equal(read.text.trim(), 'secret plans');
   });
 
   it('keeps any other text, which is not signed', async () => {
@@ -64,8 +63,11 @@ describe('the text of a message in an encrypted file', () => {
       file('encrypted.asc', armour, 'text/plain'),
       file('msg.gpg', encrypt(WORDS)),
     ])
-      for (const read of [await readParts(text(''), part), await stage.read(mailOf(part))])
-        assert.deepEqual([read.status, bodyText(read), read.files], ['decrypted', WORDS, {}]);
+      for (const read of [await readParts(text(''), part), await stage.read(mailOf(part))]) {
+        assert.equal(read.status, 'decrypted');
+        assert.deepEqual(bodyText(read), WORDS);
+        assert.deepEqual(read.files, {});
+      }
   });
 
   it('may be the payload of PGP/MIME', async () => {
@@ -75,10 +77,9 @@ describe('the text of a message in an encrypted file', () => {
       file('offer.pdf', Buffer.from('%PDF')),
     );
     const read = await readParts(text(''), file('encrypted.asc', encrypt(entity, ...signedBy(bob))));
-    assert.deepEqual(
-      [read.status, bodyText(read), read.files],
-      ['decrypted-verified', 'see the offer', { 'offer.pdf': Buffer.from('%PDF') }],
-    );
+    assert.equal(read.status, 'decrypted-verified');
+    assert.equal(bodyText(read), 'see the offer');
+    assert.deepEqual(read.files, { 'offer.pdf': Buffer.from('%PDF') });
   });
 
   it('is attached beside other text, so that a reply cannot quote it', async () => {
@@ -116,7 +117,8 @@ describe('a detached signature beside an encrypted file', () => {
       const read = await withSignature(signature, type);
       assert.match(read.report, /^The message was encrypted\. Each part of the message is signed by bob@/);
       assert.doesNotMatch(read.report, /not checked/);
-      assert.deepEqual([read.status, read.subject], ['decrypted-not-verified', 'plans']);
+      assert.equal(read.status, 'decrypted-not-verified');
+      assert.equal(read.subject, 'plans');
       assert.deepEqual(
         read.parts.map(({ name }) => name),
         ['', 'offer.pdf', 'offer.pdf.sig'],

@@ -158,7 +158,8 @@ describe('a delegate', () => {
     await stage.appointDeputy({ address: alice, deputy: dora });
     const { mails, mail } = await arrive(forAlice('closed'));
     // Alice's mail client has no key, so her copy is bounced and nobody gets one.
-    assert.deepEqual([mails.length, mail.bounced.length], [0, 1]);
+    assert.equal(mails.length, 0);
+    assert.equal(mail.bounced.length, 1);
     await stage.publish(
       createRuleSet({ do: 'encrypt', to: 'client', methods: ['smime'], otherwise: 'clear' }),
     );

@@ -106,7 +106,8 @@ describe('a key on a server', () => {
   it('revokes the known key even without user IDs, or as a bare signature', async () => {
     for (const there of [joinParts(splitKeyParts(revoked).slice(0, 1)), revocation]) {
       const [key] = await found(there, first);
-      assert.deepEqual([key?.revoked, key?.facts.addresses], [true, [bob]]);
+      assert.equal(key?.revoked, true);
+      assert.deepEqual(key?.facts.addresses, [bob]);
     }
   });
 

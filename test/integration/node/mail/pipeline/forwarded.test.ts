@@ -69,7 +69,8 @@ describe('a forwarded message', () => {
       new Set(),
       ports as unknown as PipelinePorts,
     );
-    assert.deepEqual([late.outgoing, late.bounced], [[], []]);
+    assert.deepEqual(late.outgoing, []);
+    assert.deepEqual(late.bounced, []);
     assert.deepEqual(
       late.quarantined.map(({ recipient }) => recipient.address),
       [bob],

@@ -148,10 +148,9 @@ describe('the legacy display element', () => {
   it('is removed under a signature, which stays valid', async () => {
     const inner = protect(toMessage(TEXT)).toString();
     const read = await stage.read(toMessage(encrypt(clearSigned(inner, stage.cmsSign(inner, []))), '[...]'));
-    assert.deepEqual(
-      [read.status, read.subject, read.text],
-      ['decrypted-verified', SUBJECT, 'See subject.\r\n'],
-    );
+    assert.equal(read.status, 'decrypted-verified');
+    assert.deepEqual(read.subject, SUBJECT);
+    assert.equal(read.text, 'See subject.\r\n');
   });
 
   it("is removed in other senders' forms, but never with the author's text", async () => {
@@ -180,7 +179,8 @@ describe('a filter in front of the gateway', () => {
     const outer = '[EXTERNAL] [tools] ...';
     assert.equal((await stage.read(toMessage(pgp(), outer))).subject, '[EXTERNAL] [tools] Offer');
     const signed = await stage.read(toMessage(pgp('--sign', '--local-user', bob), outer));
-    assert.deepEqual([signed.status, signed.subject], ['decrypted-verified', '[EXTERNAL] Offer']);
+    assert.equal(signed.status, 'decrypted-verified');
+    assert.equal(signed.subject, '[EXTERNAL] Offer');
   });
 
   it('cannot replace a signed subject if the signature is removed', async () => {
@@ -188,7 +188,8 @@ describe('a filter in front of the gateway', () => {
       toMessage(clearSigned(inner, stage.cmsSign(inner, [])), '[EXT] Pay now'),
     );
     const { entity, subjectMarkers } = withoutSignatures(version);
-    assert.deepEqual([firstValue(entity.header, 'subject'), subjectMarkers?.before], ['Offer', ['[EXT]']]);
+    assert.equal(firstValue(entity.header, 'subject'), 'Offer');
+    assert.deepEqual(subjectMarkers?.before, ['[EXT]']);
   });
 
   it('leaves no Thread-Topic with the placeholder', async () => {

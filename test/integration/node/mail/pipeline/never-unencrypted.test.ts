@@ -281,10 +281,10 @@ describe('a message whose rule requires encryption', () => {
       for (const { header, chunks } of await queuedOf(given, folder.layout)) {
         if (header.tls) {
           bound += 1;
-          assert.deepEqual(
-            [given.tls, header.tls.level, header.ignoresTlsDemands, header.envelope.dsn.ret],
-            ['dane', 'dane', undefined, 'HDRS'],
-          );
+          assert.equal(given.tls, 'dane');
+          assert.equal(header.tls.level, 'dane');
+          assert.equal(header.ignoresTlsDemands, undefined);
+          assert.equal(header.envelope.dsn.ret, 'HDRS');
           assert.ok(existsSync(originalFilePath(folder.layout, header.queueId)));
           continue;
         }

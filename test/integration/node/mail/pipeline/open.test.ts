@@ -74,16 +74,15 @@ describe('a decrypted message', () => {
 
   it('is green if the signer, the outer From and the inner From agree', async () => {
     const { verdict } = await opened(`From: ${bob}\r\nContent-Type: text/plain; hp="clear"\r\n\r\nhello\r\n`);
-    assert.deepEqual([verdict.signature, verdict.problem], ['valid', null]);
+    assert.equal(verdict.signature, 'valid');
+    assert.equal(verdict.problem, null);
   });
 
   for (const inside of ['From: director@partner.example', `From: ${bob}\r\nFrom: director@partner.example`]) {
     it(`is not green with a different inner From: ${inside.split('\r\n').length}`, async () => {
       const version = await opened(`${inside}\r\nContent-Type: text/plain; hp="clear"\r\n\r\nhello\r\n`);
-      assert.deepEqual(
-        [version.verdict.signature, version.verdict.problem],
-        ['not-verified', 'address-mismatch'],
-      );
+      assert.equal(version.verdict.signature, 'not-verified');
+      assert.equal(version.verdict.problem, 'address-mismatch');
       assert.ok(!textOf(version).includes('director@'));
     });
   }

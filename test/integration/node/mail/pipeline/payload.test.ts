@@ -105,7 +105,9 @@ describe('a payload of another kind', () => {
       const part = pkcs7(document, `${type}; name="${name}"`);
       for (const entity of [part, pkcs7(stage.cmsEncrypt(part))]) {
         const read = await stage.read(mailOf(entity));
-        assert.deepEqual([read.files, read.parts.length, read.subject], [{ [name]: document }, 1, 'plans']);
+        assert.deepEqual(read.files, { [name]: document });
+        assert.equal(read.parts.length, 1);
+        assert.equal(read.subject, 'plans');
         assert.equal(read.version.verdict.signature, 'none');
       }
     }
@@ -114,7 +116,8 @@ describe('a payload of another kind', () => {
   it('a signed MIME entity under another name is still a signed message', async () => {
     const der = stage.cmsSign('Content-Type: text/plain\r\n\r\nhello\r\n');
     const read = await stage.read(mailOf(pkcs7(der, 'application/pkcs7-mime; name="Message.p7m"')));
-    assert.deepEqual([read.status, read.text], ['verified', 'hello\r\n']);
+    assert.equal(read.status, 'verified');
+    assert.equal(read.text, 'hello\r\n');
   });
 
   it('a document signed as smime.p7m is shown, and the signed original is attached', async () => {
@@ -123,10 +126,8 @@ describe('a payload of another kind', () => {
       const read = await stage.read(mailOf(pkcs7(original)));
       assert.match(read.parts[0]?.text ?? '', /^%PDF|<Invoice/);
       assert.deepEqual(read.files['signed-original.p7m.bin'], original);
-      assert.deepEqual(
-        [read.parts[1]?.type, read.version.signatureRemoved],
-        ['application/octet-stream', true],
-      );
+      assert.equal(read.parts[1]?.type, 'application/octet-stream');
+      assert.equal(read.version.signatureRemoved, true);
     }
   });
 

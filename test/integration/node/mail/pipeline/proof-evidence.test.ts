@@ -316,7 +316,8 @@ describe('the evidence', () => {
         keyFingerprints: [hash('sha256', new X509Certificate(certificate).raw)],
       })),
     );
-    assert.deepEqual([evidence.message.subject, evidence.protection.signature], [null, 'smime']);
+    assert.equal(evidence.message.subject, null);
+    assert.equal(evidence.protection.signature, 'smime');
   });
 
   it('lists the files in winmail.dat, and counts those that it has no room for', async () => {
@@ -330,7 +331,8 @@ describe('the evidence', () => {
     const parts = '--b\nContent-Type: application/pdf\n\nx\n'.repeat(103);
     const gallery = compose('Offer', `Content-Type: multipart/mixed; boundary=b\n\n${parts}--b--\n`);
     const [{ message }] = (await readEvidence(stage.send(gallery, [bob]))) as [ProofEvidence];
-    assert.deepEqual([message.attachments.length, message.unlistedParts], [100, 3]);
+    assert.equal(message.attachments.length, 100);
+    assert.equal(message.unlistedParts, 3);
   });
 
   it('says that the sender encrypted the message', async () => {

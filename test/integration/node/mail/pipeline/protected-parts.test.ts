@@ -110,10 +110,9 @@ describe('a message that was restructured in transit is decrypted', () => {
     for (const first of Object.values(texts)) {
       const read = await stage.read(mailOf(multipart('multipart/mixed', first, offer)));
       const opened = read.parts.at(-1);
-      assert.deepEqual(
-        [opened?.name, opened?.type, opened?.text],
-        ['offer.pdf', 'application/pdf', '%PDF offer'],
-      );
+      assert.equal(opened?.name, 'offer.pdf');
+      assert.equal(opened?.type, 'application/pdf');
+      assert.equal(opened?.text, '%PDF offer');
       assert.match(read.text, /the file/);
       assert.equal(read.status, 'decrypted');
     }
@@ -145,7 +144,8 @@ describe('an OpenPGP file', () => {
       ...names.map(([outer, inner]) => file(outer, stage.gpg(['--set-filename', inner, '--encrypt'], outer))),
     );
     for (const [i, [outer, , name, type]] of names.entries()) {
-      assert.deepEqual([read.parts[i + 1]?.name, read.parts[i + 1]?.text], [name, outer]);
+      assert.deepEqual(read.parts[i + 1]?.name, name);
+      assert.deepEqual(read.parts[i + 1]?.text, outer);
       assert.match(read.parts[i + 1]?.type ?? '', type);
     }
   });
@@ -177,11 +177,11 @@ describe('an OpenPGP file', () => {
     ] as const;
     for (const [name, type, content, status] of documents) {
       const part = file(name, content).replace('application/octet-stream', type);
-      for (const read of [await beside(part), await stage.read(mailOf(part))])
-        assert.deepEqual(
-          [read.files, read.status, read.version.isUnwrapped],
-          [{ [name]: content }, status, false],
-        );
+      for (const read of [await beside(part), await stage.read(mailOf(part))]) {
+        assert.deepEqual(read.files, { [name]: content });
+        assert.deepEqual(read.status, status);
+        assert.equal(read.version.isUnwrapped, false);
+      }
     }
   });
 });
@@ -202,7 +202,8 @@ describe('an encrypted message that is attached', () => {
     ]) {
       for (const read of [await wrapped(attached(entity)), await stage.read(mailOf(attached(entity)))]) {
         assert.match(read.text, /secret plans, Grüße/);
-        assert.deepEqual([read.status, read.subject], ['decrypted', 'plans']);
+        assert.equal(read.status, 'decrypted');
+        assert.equal(read.subject, 'plans');
         const message = [...walkEntities(read.version.entity)].find(
           (part) => part.contentType.value === 'message/rfc822',
         );
@@ -272,7 +273,8 @@ describe('an encrypted message that is attached', () => {
       'Content-Description: x\rContent-Type: text/html\r\r<img src="http://evil.example/\r\n\r\nx';
     for (const part of [attached(enveloped()), enveloped()]) {
       const read = await stage.readBinary(Buffer.from(mailOf(multipart('multipart/mixed', hidden, part))));
-      assert.deepEqual([read.status, read.version.isUnwrapped], ['not-opened', false]);
+      assert.equal(read.status, 'not-opened');
+      assert.equal(read.version.isUnwrapped, false);
     }
   });
 
@@ -285,10 +287,8 @@ describe('an encrypted message that is attached', () => {
 
   it('is left unchanged if it cannot be decrypted, and the reason is reported', async () => {
     const read = await wrapped(FOOTER, attached(pkcs7(stage.cmsEncrypt(ENTITY, ['-des3']))));
-    assert.deepEqual(
-      [read.version.isUnwrapped, read.subject],
-      [false, '[a part could not be decrypted] plans'],
-    );
+    assert.equal(read.version.isUnwrapped, false);
+    assert.equal(read.subject, '[a part could not be decrypted] plans');
     assert.match(read.report, /too weak/);
   });
 });
@@ -302,7 +302,8 @@ describe('parts that are each signed', () => {
     const offer = file('offer.pdf.pgp', signed('%PDF offer'));
     const read = await stage.read(mailOf(multipart('multipart/mixed', signedText, offer)));
     assert.match(read.report, new RegExp(`Each part of the message is signed by ${bob}`));
-    assert.deepEqual([read.status, read.subject], ['decrypted-not-verified', 'plans']);
+    assert.equal(read.status, 'decrypted-not-verified');
+    assert.equal(read.subject, 'plans');
     const plain = file('offer.pdf.pgp', stage.gpg(['--encrypt'], '%PDF offer'));
     const half = await stage.read(mailOf(multipart('multipart/mixed', signedText, plain)));
     assert.match(half.report, /Only part of the message is signed/);
@@ -422,7 +423,8 @@ describe('what stays encrypted is reported, with the reason', () => {
         text(`Subject: old\r\n${returned}`, 'message/rfc822'),
       );
       const read = await stage.read(mailOf(report));
-      assert.deepEqual([read.report, read.subject], ['', 'plans']);
+      assert.equal(read.report, '');
+      assert.equal(read.subject, 'plans');
     }
   });
 });
@@ -540,7 +542,8 @@ describe('the payload of PGP/MIME in inline armour', () => {
   it('has its protected subject restored, but not the keys of other recipients', async () => {
     const gossip = `Autocrypt-Gossip: addr=${dora}; keydata=AAAA\r\n`;
     const read = await stage.read(mailOf(text(armour(gossip + withProtectedHeader))));
-    assert.deepEqual([read.subject, read.files], ['the real one', { 'a.gz': content }]);
+    assert.equal(read.subject, 'the real one');
+    assert.deepEqual(read.files, { 'a.gz': content });
     assert.doesNotMatch(read.text, /gossip/i);
   });
 

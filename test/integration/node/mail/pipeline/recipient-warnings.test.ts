@@ -58,7 +58,8 @@ describe('text beside the protected data', () => {
       assert.equal(version.verdict.problem, 'part-only');
       assert.match(conversionNotices(version, 'en').join(), /unprotected-text\.txt/);
       const intact = await stage.read(mailOf(entity('\r\n')));
-      assert.deepEqual([intact.version.verdict.signature, intact.files], ['valid', {}]);
+      assert.equal(intact.version.verdict.signature, 'valid');
+      assert.deepEqual(intact.files, {});
     });
 });
 

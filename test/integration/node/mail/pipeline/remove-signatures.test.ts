@@ -140,7 +140,8 @@ it('removes the signature only for the recipients of the rule, and only from inc
   assert.equal(listParts(mailFor(alice))[0], 'multipart/signed');
   const status = (address: string): string =>
     /\bsignature=[\w-]+/.exec(mailFor(address).toString())?.[0] ?? '';
-  assert.deepEqual([status(helpdesk), status(alice)], ['signature=not-verified', 'signature=not-verified']);
+  assert.equal(status(helpdesk), 'signature=not-verified');
+  assert.equal(status(alice), 'signature=not-verified');
 
   const outgoing = await stage.send(mailOf(signed, `From: ${alice}`), [bob]);
   assert.equal(listParts(outgoing.mails[0]!.octets)[0], 'multipart/signed');

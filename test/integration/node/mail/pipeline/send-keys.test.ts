@@ -214,7 +214,8 @@ describe('the sender of the command', () => {
       'outside',
     );
     const [shown] = readByPython(mails.map(({ octets }) => octets));
-    assert.deepEqual([shown!.fields.Subject, shown!.files], [['plans'], []]);
+    assert.deepEqual(shown!.fields.Subject, ['plans']);
+    assert.deepEqual(shown!.files, []);
   });
 
   it('cannot be someone whose mail is only relayed', async () => {
@@ -222,7 +223,8 @@ describe('the sender of the command', () => {
     const received = 'Received: from x by gw.example.org (from outside); Mon, 23 Nov 2026 10:00:00 +0000\n';
     const { mails } = await stage.send(`${received}${mailOf('{send_keys} plans')}`, [bob]);
     const [shown] = readByPython(mails.map(({ octets }) => octets));
-    assert.deepEqual([shown!.fields.Subject, shown!.files], [['plans'], []]);
+    assert.deepEqual(shown!.fields.Subject, ['plans']);
+    assert.deepEqual(shown!.files, []);
   });
 
   it('uses the keyword from the rule set, and the old keyword is then plain text', async () => {
@@ -250,7 +252,11 @@ describe('the sender of the command', () => {
     await stage.withdraw('eve@example.org');
     const mail = mailOf('{send_keys} plans').replace(alice, 'eve@example.org');
     const { mails, mail: done } = await stage.send(mail, [bob], 'eve@example.org');
-    assert.deepEqual([mails, done.bounced.map(({ failure }) => failure)], [[], ['own-keys-missing']]);
+    assert.deepEqual(mails, []);
+    assert.deepEqual(
+      done.bounced.map(({ failure }) => failure),
+      ['own-keys-missing'],
+    );
   });
 });
 

@@ -76,7 +76,8 @@ describe('a key in an unsigned message', () => {
 describe('a newer copy of a known key', () => {
   it('has no effect if it is identical', async () => {
     const read = await stage.read(mailOf(signed(withKey(bob))));
-    assert.deepEqual([read.status, stage.sentKeys], ['verified', []]);
+    assert.equal(read.status, 'verified');
+    assert.deepEqual(stage.sentKeys, []);
   });
 
   it('takes effect at once if the known one had expired', async () => {

@@ -46,10 +46,8 @@ describe('a signature around an encryption', () => {
     it(`is not the author's: ${name}`, async () => {
       const read = await stage.read(mailOf(entity()));
       assert.match(read.text, /hello alice/);
-      assert.deepEqual(
-        [read.status, read.version.verdict.problem],
-        ['decrypted-not-verified', 'around-encryption'],
-      );
+      assert.equal(read.status, 'decrypted-not-verified');
+      assert.equal(read.version.verdict.problem, 'around-encryption');
       assert.match(
         read.report,
         new RegExp(`Signed outside the encryption by ${bob} .* does not prove who wrote`),
@@ -81,7 +79,8 @@ describe('an OpenPGP signature from a clock that is an hour ahead', () => {
     const clock = ['--faked-system-time', `${Math.floor(Date.now() / 1000) + 3600}`];
     const armour = stage.gpg([...clock, '--local-user', bob, '--armor', '--sign', '--encrypt'], PART);
     const read = await stage.read(mailOf(pgpEncrypted(armour)));
-    assert.deepEqual([read.status, read.version.verdict.problem], ['decrypted-not-verified', 'future-dated']);
+    assert.equal(read.status, 'decrypted-not-verified');
+    assert.equal(read.version.verdict.problem, 'future-dated');
     assert.match(read.report, /it is dated in the future/);
   });
 });
@@ -106,7 +105,8 @@ describe('with two signatures', () => {
 
   it('neither is valid if both are by others', async () => {
     const read = await stage.read(mailOf(signedBy(dora, signedBy(dora))));
-    assert.deepEqual([read.status, read.version.verdict.problem], ['not-verified', 'address-mismatch']);
+    assert.equal(read.status, 'not-verified');
+    assert.equal(read.version.verdict.problem, 'address-mismatch');
     assert.match(read.report, new RegExp(`not the sender: ${dora}`));
   });
 });
@@ -131,7 +131,8 @@ describe('a message that is sent on behalf of another user (RFC 8550 §3)', () =
     const read = await stage.read(
       mailOf(signedBy(bob), `From: Boss <x@partner.example>\r\nSender: <${dora}>`),
     );
-    assert.deepEqual([read.status, read.subject], ['not-verified', '[signer is not the sender] plans']);
+    assert.equal(read.status, 'not-verified');
+    assert.equal(read.subject, '[signer is not the sender] plans');
   });
 
   it('is still reported as altered if it was', async () => {
@@ -167,10 +168,8 @@ describe('line endings inside an encryption', () => {
   it('excuse no other change', async () => {
     const changed = lf(signedBy(bob)).replace('hello alice', 'hello carol');
     const read = await stage.read(mailOf(pkcs7(stage.cmsEncrypt(changed))));
-    assert.deepEqual(
-      [read.status, read.version.verdict.problem],
-      ['decrypted-not-verified', 'bytes-altered'],
-    );
+    assert.equal(read.status, 'decrypted-not-verified');
+    assert.equal(read.version.verdict.problem, 'bytes-altered');
   });
 });
 
@@ -199,7 +198,8 @@ describe('a post to a mailing list that replaces From', () => {
   it('has its own tag, and is not verified', async () => {
     for (const entity of [signedBy(bob), pkcs7(stage.cmsSign(PART))]) {
       const read = await stage.read(mailOf(entity, fields));
-      assert.deepEqual([read.status, read.subject], ['not-verified', '[signer is not the sender] plans']);
+      assert.equal(read.status, 'not-verified');
+      assert.equal(read.subject, '[signer is not the sender] plans');
       assert.match(
         read.report,
         new RegExp(`^The signature is intact, but the signer is not the sender: ${bob}`),

@@ -102,14 +102,16 @@ describe('an OpenPGP signature', () => {
     for (const blocked of ['revoked', 'not-trusted'] as const) {
       stage.standing.set(bob, { trusted: false, blocked });
       const { subject, version } = await stage.read(mailOf(openPgp(bob)));
-      assert.deepEqual([subject, version.verdict.problem], [NOT_VALID, blocked]);
+      assert.deepEqual(subject, NOT_VALID);
+      assert.deepEqual(version.verdict.problem, blocked);
     }
   });
 
   it('by an unknown key does not hide a modification', async () => {
     const modified = smime().replace('pay 100', 'pay 900');
     const { subject, version } = await stage.read(mailOf(openPgp(dora, modified)));
-    assert.deepEqual([subject, version.verdict.problem], [NOT_VALID, 'bytes-altered']);
+    assert.deepEqual(subject, NOT_VALID);
+    assert.equal(version.verdict.problem, 'bytes-altered');
   });
 });
 

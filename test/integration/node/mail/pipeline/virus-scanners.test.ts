@@ -135,7 +135,8 @@ for (const [name, scanner] of Object.entries(SCANNERS))
         failed: 0,
       });
       const [tested] = await client.test();
-      assert.deepEqual([tested?.result, tested?.weaknesses], ['detects', []]);
+      assert.equal(tested?.result, 'detects');
+      assert.deepEqual(tested?.weaknesses, []);
       assert.equal(tested?.passesEncryptedOffice, true);
     });
 
@@ -539,7 +540,8 @@ describe('a scanner that fails', () => {
     try {
       for (const _ of [1, 2]) await assert.rejects(scan(harmless), /no response for 1 s/);
       const [status] = await client.status();
-      assert.deepEqual([status?.state, status?.counts.failed], ['down', 1]);
+      assert.equal(status?.state, 'down');
+      assert.equal(status?.counts.failed, 1);
     } finally {
       clamd.signal('SIGCONT');
     }

@@ -186,7 +186,8 @@ describe('winmail.dat in an incoming message', () => {
     assert.doesNotMatch(octets.toString(), /ms-tnef/);
     const kept = readByPython([octets])[0]!.files.find(({ name }) => name === 'winmail.dat.txt');
     assert.equal(kept?.content, file.toString('base64'));
-    assert.deepEqual([version.disarmed, version.outlookOnly?.votingOptions], [true, ['Yes']]);
+    assert.equal(version.disarmed, true);
+    assert.deepEqual(version.outlookOnly?.votingOptions, ['Yes']);
   });
 
   it('that cannot be read is not shown by Outlook when the message may have been altered', async () => {

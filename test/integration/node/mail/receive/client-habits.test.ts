@@ -47,10 +47,9 @@ describe('envelopes of real relays', () => {
       await smtp.says(`${MESSAGE}.`, 250);
       smtp.close();
       const { envelope } = (await lastMail()).header;
-      assert.deepEqual(
-        [envelope.sender, envelope.dsn.envid, envelope.recipients[0]?.orcpt],
-        [forwarded, 'X400: [/C=GB/;1]', 'rfc822;root'],
-      );
+      assert.deepEqual(envelope.sender, forwarded);
+      assert.equal(envelope.dsn.envid, 'X400: [/C=GB/;1]');
+      assert.equal(envelope.recipients[0]?.orcpt, 'rfc822;root');
     }
   });
 });
@@ -152,7 +151,9 @@ describe('the syntax of old devices', () => {
       await smtp.says('DATA', 354);
       await smtp.says(`${MESSAGE}.`, 250);
       const { sender, recipients, dsn } = (await lastMail()).header.envelope;
-      assert.deepEqual([sender, recipients, dsn], [address, [{ address }], { envid: 'kept' }], path);
+      assert.deepEqual(sender, address, path);
+      assert.deepEqual(recipients, [{ address }], path);
+      assert.deepEqual(dsn, { envid: 'kept' }, path);
     }
     smtp.close();
   });

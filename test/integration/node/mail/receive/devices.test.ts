@@ -106,7 +106,9 @@ describe('an authenticated device', () => {
     assert.equal(mails.length, 4);
     for (const { header, octets } of mails) {
       const { zone, authenticatedAs, provenBy } = header.session;
-      assert.deepEqual([zone, authenticatedAs, provenBy], ['inside', 'scanner', 'password']);
+      assert.equal(zone, 'inside');
+      assert.equal(authenticatedAs, 'scanner');
+      assert.equal(provenBy, 'password');
       assert.match(octets.toString('latin1'), /^Received: [^;]* with ESMTPSA id /);
     }
   });

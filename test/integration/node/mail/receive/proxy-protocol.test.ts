@@ -77,7 +77,9 @@ it('applies peers, rules and limits to the conveyed address, and records it', as
     { name: 'slow', peers: ['203.0.113.0/24'], perMinute: { connections: 1 } },
   ]);
   const mail = await send(await greeted(outside, BALANCER, proxyV1('2001:db8::7')));
-  assert.deepEqual([mail.peerAddress, mail.peerPort, mail.localPort], ['2001:db8::7', 40000, 25]);
+  assert.equal(mail.peerAddress, '2001:db8::7');
+  assert.equal(mail.peerPort, 40000);
+  assert.equal(mail.localPort, 25);
   assert.match(mail.text, /^Received: from client.example \(\[IPv6:2001:db8::7\]\)/);
   assert.equal((await send(await greeted(inside, BALANCER, proxyV1(MAIL_SERVER)))).zone, 'inside');
   await (await open(inside, BALANCER, proxyV1('198.51.100.4'))).expect('554 5.7.1');
@@ -100,7 +102,8 @@ it("never trusts the balancer's own address, on any listener", async (t) => {
     const client = await greeted(outside, BALANCER, header);
     await client.says('XCLIENT LOGIN=boss', 5);
     const { zone, peerAddress } = await send(client);
-    assert.deepEqual([zone, peerAddress], ['outside', BALANCER]);
+    assert.equal(zone, 'outside');
+    assert.deepEqual(peerAddress, BALANCER);
   }
   await (await greeted(plain, BALANCER)).says('MAIL FROM:<a@ours.example>', '451 4.7.1');
 });
@@ -146,14 +149,16 @@ for (const option of ['send-proxy', 'send-proxy-v2'])
       20_000,
       () => `${passes} passes`,
     );
-    assert.deepEqual([gateway.logged.slice(linesAtStart), gateway.traced()], [[], '']);
+    assert.deepEqual(gateway.logged.slice(linesAtStart), []);
+    assert.equal(gateway.traced(), '');
 
     const client = await greeted(smtp, MAIL_SERVER);
     await client.says('STARTTLS', 220);
     await client.startTls();
     await client.says('EHLO client.example', 250);
     const { zone, peerAddress } = await gateway.send(client);
-    assert.deepEqual([zone, peerAddress], ['inside', MAIL_SERVER]);
+    assert.equal(zone, 'inside');
+    assert.deepEqual(peerAddress, MAIL_SERVER);
     await (await open(smtp, STRANGER)).expect('554 5.7.1');
 
     const device = await open(smtps, MAIL_SERVER);

@@ -104,10 +104,8 @@ describe('a recipient from outside', () => {
     await smtp.says('RCPT TO:<nobody@ours.example>', '550 5.1.1');
     await smtp.says('RCPT TO:<NoBody@ours.example>', '550 5.1.1');
     await smtp.says('RCPT TO:<anna@ours.example>', 250);
-    assert.deepEqual(
-      [asked(mailServer, 'anna@ours.example'), asked(mailServer, 'nobody@ours.example')],
-      [1, 1],
-    );
+    assert.equal(asked(mailServer, 'anna@ours.example'), 1);
+    assert.equal(asked(mailServer, 'nobody@ours.example'), 1);
     assert.equal(mailServer.sessions, 1);
     assert.equal(mailServer.mails.length, 0);
   });

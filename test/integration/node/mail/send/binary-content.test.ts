@@ -120,7 +120,8 @@ describe('binary content', () => {
     const raw = binaryMail(TRAPS, 'multipart/signed; protocol="application/pkcs7-signature"');
     const hop = await arrived({ ehlo: ['8BITMIME', 'CHUNKING'] }, raw, 'BINARYMIME');
     const [report] = hop.mails;
-    assert.deepEqual([report?.from, report?.to], ['', ['ann@inside.example']]);
+    assert.equal(report?.from, '');
+    assert.deepEqual(report?.to, ['ann@inside.example']);
     assert.match(report!.raw.toString(), /Status: 5\.6\.3/);
   });
 });

@@ -156,7 +156,8 @@ describe('a message that is bound to verified TLS', () => {
       send.clock.nowMs += HOUR_MS;
     }
     await empty(send);
-    assert.deepEqual([hop.mails.length, requests()], [1, []]);
+    assert.equal(hop.mails.length, 1);
+    assert.deepEqual(requests(), []);
   });
 });
 

@@ -167,7 +167,8 @@ describe('mail to a domain whose servers have TLSA records in a signed zone', ()
       await send.queue({ recipients: [`bob@rolling.${ZONE}`] });
     }
     await empty(send);
-    assert.deepEqual([server.mails.length, server.sessions], [6, 1]);
+    assert.equal(server.mails.length, 6);
+    assert.equal(server.sessions, 1);
   });
 
   it('is not sent on a connection from before the records were published', async () => {

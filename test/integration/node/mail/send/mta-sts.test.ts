@@ -181,7 +181,8 @@ describe('mail to a domain with a policy', () => {
     await empty(send);
     await send.queue({ recipients: ['bob@o.example'] });
     await empty(send);
-    assert.deepEqual([hop.mails.splice(0).length, hop.sessions], [2, 1]);
+    assert.equal(hop.mails.splice(0).length, 2);
+    assert.equal(hop.sessions, 1);
     published = { id: 'second', mode: 'enforce' };
     send.clock.nowMs += HOUR_MS;
     await send.queue({ recipients: ['bob@o.example'] });

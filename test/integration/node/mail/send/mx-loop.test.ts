@@ -27,7 +27,8 @@ it('mail waits with a reason if DNS would only route it back to the gateway', as
         : undefined;
     await soon(() => deferred() !== undefined || itself.mails.length + backup.mails.length > 0, 'tried');
     assert.match(deferred()?.reply ?? '', /names this gateway itself: .* mailer table/);
-    assert.deepEqual([itself.mails.length, backup.mails.length], [0, 0]);
+    assert.equal(itself.mails.length, 0);
+    assert.equal(backup.mails.length, 0);
     assert.deepEqual(send.queued(), [queueId]);
   } finally {
     await send.stop();

@@ -130,7 +130,9 @@ it('a verified connection is reused until its CA is no longer trusted', async (t
     await soon(() => send.queued().length === listQueue(send.layout).deferred.length, 'tried');
     return send.queued().length === 0;
   };
-  assert.deepEqual([await sendOne(), await sendOne(), hop.sessions], [true, true, 1]);
+  assert.equal(await sendOne(), true);
+  assert.equal(await sendOne(), true);
+  assert.equal(hop.sessions, 1);
   writeFileSync(ca.caFile, otherCa.pem);
   // The file is checked at intervals, and these messages keep the connection from becoming idle.
   await soon(async () => !(await sendOne()), 'a message is deferred');

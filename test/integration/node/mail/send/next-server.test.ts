@@ -72,7 +72,9 @@ describe("a relay that falls back to the recipient's MX hosts", () => {
     await empty(send);
     const countLogins = ({ lines }: NextHop): number =>
       lines.filter((line) => line.startsWith('AUTH')).length;
-    assert.deepEqual([countLogins(relay), countLogins(mx), mx.mails.length], [1, 0, 1]);
+    assert.equal(countLogins(relay), 1);
+    assert.equal(countLogins(mx), 0);
+    assert.equal(mx.mails.length, 1);
   });
 
   it('has one connection limit for all domains, which no idle connection uses up', async () => {
@@ -115,7 +117,8 @@ describe('a server that defers', () => {
     );
     await send.queue();
     await empty(send);
-    assert.deepEqual([first.sessions, second.mails.length], [1, 1]);
+    assert.equal(first.sessions, 1);
+    assert.equal(second.mails.length, 1);
   });
 
   it('still gets the following messages first, and each recipient gets one copy', async () => {

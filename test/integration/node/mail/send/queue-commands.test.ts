@@ -67,7 +67,8 @@ describe('messages that wait at a silent server', () => {
       'r1@slow.example',
       'r2@slow.example',
     ]);
-    assert.deepEqual([deferred, fresh.toSorted()], [[], ids.toSorted()]);
+    assert.deepEqual(deferred, []);
+    assert.deepEqual(fresh.toSorted(), ids.toSorted());
   });
 
   it('stay deleted after a restart', async () => {
@@ -165,9 +166,10 @@ describe('messages that wait at a silent server', () => {
     assert.deepEqual(await run({ command: 'hold', queueId, ...BY }), { done: 1 });
     assert.deepEqual(await forDomain('delete'), { done: 1 });
     const [state] = listQueue(send.layout).journaled;
+    assert.equal(state?.held, true);
     assert.deepEqual(
-      [state?.held, state?.recipients.map((recipient) => recipient.state)],
-      [true, ['failed', 'waiting']],
+      state?.recipients.map((recipient) => recipient.state),
+      ['failed', 'waiting'],
     );
   });
 });

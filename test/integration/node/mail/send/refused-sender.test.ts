@@ -115,7 +115,8 @@ describe('a report that is rejected', () => {
     await send.queue({ header: { zone: 'outside' } });
     await soon(() => deferred().some((state) => state.held), 'held');
     const [state] = deferred();
-    assert.deepEqual([state?.kind, state?.lastAnswer], ['dsn', '550 5.7.1 no sender, no mail']);
+    assert.equal(state?.kind, 'dsn');
+    assert.equal(state?.lastAnswer, '550 5.7.1 no sender, no mail');
     await soon(() => send.queued().length === 1, 'the mail itself has left the queue');
     send.clock.nowMs += 30 * DAY_MS;
     assert.equal(send.queued().length, 1);

@@ -77,5 +77,6 @@ it('tries a rejected password once in ten minutes, a new one at once, and no MX 
     otherHosts: [`127.0.0.1:${port}`],
   });
   const [{ outcome, cause }] = (await requestRouteTest({ queueCommands: folder } as never))!;
-  assert.deepEqual([outcome, cause], ['passed', `only by the fallback host 127.0.0.1:${port}`]);
+  assert.equal(outcome, 'passed');
+  assert.equal(cause, `only by the fallback host 127.0.0.1:${port}`);
 });

@@ -26,10 +26,8 @@ it('a message that is temporarily unreadable is deferred, not put on hold as dam
     await send.start();
     await soon(() => listQueue(send.layout).deferred.length === 1, 'the mail waits');
     const [state] = listQueue(send.layout).deferred;
-    assert.deepEqual(
-      [state?.held, state?.lastAnswer],
-      [false, 'queued message cannot be read at the moment'],
-    );
+    assert.equal(state?.held, false);
+    assert.equal(state?.lastAnswer, 'queued message cannot be read at the moment');
   } finally {
     for (const hop of hops) await hop.close();
     await send.stop();

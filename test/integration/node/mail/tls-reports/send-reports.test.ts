@@ -127,7 +127,8 @@ describe('a TLS report', () => {
     await reportTo('mailto:tls-reports@o.example');
     await soon(() => hop.mails.length === 1, 'the report has arrived');
     const [{ from, to, raw } = { from: '', to: [], raw: Buffer.alloc(0) }] = hop.mails;
-    assert.deepEqual([from, to], ['tls@inside.example', ['tls-reports@o.example']]);
+    assert.equal(from, 'tls@inside.example');
+    assert.deepEqual(to, ['tls-reports@o.example']);
     const text = raw.toString().replace(/\r\n[ \t]+/g, ' ');
     assert.match(
       text,

@@ -37,13 +37,15 @@ const now = () => meta({ atMs: nowMs });
 describe('published keys', () => {
   it('are those that external users encrypt to, and those that the user signs with', async () => {
     const alice = (await get('Alice@Example.org')) ?? assert.fail();
-    assert.deepEqual([alice.address, alice.name], [ALICE, 'Alice Adams']);
+    assert.deepEqual(alice.address, ALICE);
+    assert.equal(alice.name, 'Alice Adams');
     const { smime } = users.models.users.findEnrolled(ALICE) ?? assert.fail();
     const sha256 = alice.certificates.map(({ der }) => readCertificate(der).sha256);
     assert.deepEqual(sha256, [smime?.encryption.certificate, smime?.signature.certificate]);
     assert.deepEqual(alice.openPgp?.userIds, ['Alice Adams <alice@example.org>']);
     const bert = (await get(BERT)) ?? assert.fail();
-    assert.deepEqual([bert.certificates.length, bert.openPgp], [2, null]);
+    assert.equal(bert.certificates.length, 2);
+    assert.equal(bert.openPgp, null);
   });
 
   it('are found by the name in a Web Key Directory, and by each fingerprint and key id', async () => {
@@ -168,7 +170,8 @@ describe('published keys', () => {
     await execute(ledger, userDecider, userStream(ALICE), leave, now());
     const { fingerprints = [] } = (await get(ALICE))?.openPgp ?? {};
     await users.update();
-    assert.deepEqual([await get(BERT), await get(ALICE)], [null, null]);
+    assert.equal(await get(BERT), null);
+    assert.equal(await get(ALICE), null);
     assert.equal(await users.keys.findByKeyId({ id: fingerprints[0] ?? '' }), null);
   });
 });

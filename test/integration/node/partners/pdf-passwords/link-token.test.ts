@@ -45,7 +45,8 @@ describe('a link', () => {
     const details = { password: 2, name: 'Bob Weber', to: ['office@example.org'] };
     const token = await sealLink(keys, 'pdf-reply', { ...link, details, subject: '法'.repeat(500) });
     const opened = (await openLink(keys, 'pdf-reply', token, AT))?.link;
-    assert.deepEqual([opened?.details, opened?.spoolId], [details, link.spoolId]);
+    assert.deepEqual(opened?.details, details);
+    assert.deepEqual(opened?.spoolId, link.spoolId);
     const stored = JSON.parse(Buffer.from(await keys.openToken({ purpose: 'pdf-reply', token })).toString());
     assert.deepEqual(Object.keys(stored), ['v', ...Object.keys(link)]);
     assert.ok(token.length < 2000, `${token.length}`);

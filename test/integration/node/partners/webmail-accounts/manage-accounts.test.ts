@@ -104,7 +104,8 @@ describe('a webmail account', () => {
       history.map(({ kind }) => kind),
       ['WebmailAccountOpened', 'WebmailAccountClosed', 'WebmailAccountReopened', 'WebmailPasswordReset'],
     );
-    assert.deepEqual([history[1]?.actor, history[1]?.reason], ['operator/olga', 'she called']);
+    assert.equal(history[1]?.actor, 'operator/olga');
+    assert.equal(history[1]?.reason, 'she called');
   });
 
   it('is created afresh if the same message is processed again after it was closed', async () => {

@@ -83,7 +83,9 @@ it('gives a request to a gateway without a majority only if no other takes it or
   await connect('cut off', true);
   assert.equal(await call(), 'cut off');
   await connect('healthy', false);
-  assert.deepEqual([await call(), await call(), await call()], ['healthy', 'healthy', 'healthy']);
+  assert.equal(await call(), 'healthy');
+  assert.equal(await call(), 'healthy');
+  assert.equal(await call(), 'healthy');
   assert.equal(await call('healthy'), 'cut off');
 });
 

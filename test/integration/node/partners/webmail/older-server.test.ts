@@ -21,10 +21,12 @@ it('withholds newer settings until the server is upgraded, and reports that', as
   const soon = (holds: () => boolean) => until(holds, SOON_MS, () => JSON.stringify(state()));
 
   await soon(() => state()?.isOutdated === true);
-  assert.deepEqual([server.settings(), server.hosts.current()], [settingsNamed(), []]);
+  assert.deepEqual(server.settings(), settingsNamed());
+  assert.deepEqual(server.hosts.current(), []);
 
   Reflect.deleteProperty(WEBMAIL_FEATURES, Symbol.iterator);
   server = await server.again();
   await soon(() => state()?.problem === null && state()?.isOutdated === undefined);
-  assert.deepEqual([server.settings(), server.hosts.current()], [settings, hosts]);
+  assert.deepEqual(server.settings(), settings);
+  assert.deepEqual(server.hosts.current(), hosts);
 });

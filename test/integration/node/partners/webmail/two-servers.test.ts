@@ -87,7 +87,8 @@ describe('a change that a user waits for', () => {
     await soon(arePolled(2));
     const confirm = t.mock.method(first.awaitedRows, 'confirm');
     await waitForCopy();
-    assert.deepEqual([confirm.mock.callCount(), first.awaitedRows.list()], [0, []]);
+    assert.equal(confirm.mock.callCount(), 0);
+    assert.deepEqual(first.awaitedRows.list(), []);
   });
 });
 
@@ -116,7 +117,8 @@ describe('two webmail servers', () => {
       's.sent',
     ]);
     const { readAtMs, answeredAtMs } = (await first.store.getItem(MAILBOX, 'm.both')) ?? assert.fail();
-    assert.deepEqual([readAtMs, answeredAtMs], [10, 30]);
+    assert.equal(readAtMs, 10);
+    assert.equal(answeredAtMs, 30);
     assert.deepEqual((await first.store.getMailbox(MAILBOX))?.chosen, { lock: chosenLock, atMs: 50 });
   });
 

@@ -326,7 +326,8 @@ describe('revocation by ACME', () => {
       assert.equal(await revoke(), kind);
     }
     server.answerWith(null);
-    assert.deepEqual([await revoke(), await revoke()], ['revoked', 'revoked']);
+    assert.equal(await revoke(), 'revoked');
+    assert.equal(await revoke(), 'revoked');
     assert.equal(server.orders.at(-1)?.revokedFor, 1);
   });
 });

@@ -100,7 +100,8 @@ async function verdict(leaf: X509Certificate, atMs: number): Promise<string> {
 describe('the life cycle of a certificate', () => {
   it('begins with the first message', async () => {
     first = await certificateAt(AT);
-    assert.deepEqual([first.notBeforeMs <= AT, first.notAfterMs > AT + 700 * DAY], [true, true]);
+    assert.ok(first.notBeforeMs <= AT);
+    assert.ok(first.notAfterMs > AT + 700 * DAY);
     assert.equal(await verdict(first, AT), 'OK');
     oldMail = encrypted(first, 'the first letter');
     assert.match(await read(oldMail), /the first letter/);
@@ -115,7 +116,8 @@ describe('the life cycle of a certificate', () => {
     second = await certificateAt(atMs);
     assert.notEqual(second.sha256, first.sha256);
     await ca().ensureCrl(meta({ atMs }));
-    assert.deepEqual([await verdict(first, atMs), await verdict(second, atMs)], ['OK', 'OK']);
+    assert.equal(await verdict(first, atMs), 'OK');
+    assert.equal(await verdict(second, atMs), 'OK');
   });
 
   it('ends at once on revocation, which external users see, and the next message has a new certificate', async () => {

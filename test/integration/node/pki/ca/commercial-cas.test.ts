@@ -167,17 +167,16 @@ for (const vendor of VENDORS) {
 
     it('revokes once', async () => {
       await ask('kim');
-      assert.deepEqual(
-        [await revoke('kim'), await revoke('kim')],
-        [{ kind: 'revoked' }, { kind: 'revoked' }],
-      );
+      assert.deepEqual(await revoke('kim'), { kind: 'revoked' });
+      assert.deepEqual(await revoke('kim'), { kind: 'revoked' });
       assert.equal(ordersOf('kim')[0]?.revocationReason, vendor.reason);
     });
 
     it('does not report a revocation that awaits approval as done', async () => {
       await ask('lou');
       server.needsApproval = true;
-      assert.deepEqual([(await revoke('lou')).kind, (await revoke('lou')).kind], ['pending', 'pending']);
+      assert.equal((await revoke('lou')).kind, 'pending');
+      assert.equal((await revoke('lou')).kind, 'pending');
       server.revoke(ordersOf('lou')[0]!, undefined);
       assert.equal((await revoke('lou')).kind, 'revoked');
     });
@@ -207,7 +206,8 @@ it('digicert recognises its own order by the key if orders do not show their CSR
     );
   server.intercept = ({ method }) => (method === 'POST' ? 'lost' : null);
   for (const orders of [1, 2]) {
-    assert.deepEqual([(await ask()).kind, (await ask()).kind], ['waits', 'issued']);
+    assert.equal((await ask()).kind, 'waits');
+    assert.equal((await ask()).kind, 'issued');
     assert.equal(server.orders.length, orders);
   }
 });
@@ -259,7 +259,8 @@ describe("digicert and a user's own order that awaits a CSR", () => {
   }
 
   it('follows an order of the same time, product and address', async () => {
-    assert.deepEqual([await ordersBeside({}), await ordersBeside({}, '1000')], [false, false]);
+    assert.equal(await ordersBeside({}), false);
+    assert.equal(await ordersBeside({}, '1000'), false);
   });
 
   it('follows its order for a person whose name is no longer known', async () => {

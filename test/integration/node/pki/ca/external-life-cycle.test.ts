@@ -233,9 +233,12 @@ describe('orders', () => {
     await connect({ ordersPerMonth: 100 });
     aheadMs += 29 * DAY_MS; // The stand-in's certificates last thirty days from the real time.
     await send('short');
-    assert.deepEqual([await round(), await round(), await round(2 * DAY_MS)], [['short'], [], []]);
+    assert.deepEqual(await round(), ['short']);
+    assert.deepEqual(await round(), []);
+    assert.deepEqual(await round(2 * DAY_MS), []);
     await send('a', 'b', 'c', 'd');
-    assert.deepEqual([await round(), await round(2 * DAY_MS)], [['a', 'b', 'c'], []]);
+    assert.deepEqual(await round(), ['a', 'b', 'c']);
+    assert.deepEqual(await round(2 * DAY_MS), []);
     assert.deepEqual(await alerts(), ['ca-orders-suspended', 'ca-orders-failed']);
     await connect({ ordersPerMonth: 99 });
     assert.deepEqual(await round(), ['d']);
@@ -270,7 +273,8 @@ describe('orders', () => {
       if (addresses.length > 0) await request('ann');
     };
     ports = { ...ports, directory: { ...ports.directory, prefetch } };
-    assert.deepEqual([await round(HOUR_MS), states()], [[], ['ann issued']]);
+    assert.deepEqual(await round(HOUR_MS), []);
+    assert.deepEqual(states(), ['ann issued']);
   });
 
   it('are not repeated by a gateway whose read models are behind', async () => {
@@ -293,7 +297,9 @@ describe('orders', () => {
     await send('ann', 'ben');
     await connect();
     server.intercept = ({ body }) => (body.includes(at('ann')) ? { status: 500 } : null);
-    assert.deepEqual([await round(), await round(HOUR_MS), await round(DAY_MS)], [[], [], ['ben']]);
+    assert.deepEqual(await round(), []);
+    assert.deepEqual(await round(HOUR_MS), []);
+    assert.deepEqual(await round(DAY_MS), ['ben']);
     assert.deepEqual(await alerts(), ['ca-orders-failed']);
   });
 
@@ -352,10 +358,9 @@ describe('an EST connection without options', () => {
         why: formatUnusableReason('no'),
       });
     }
-    assert.deepEqual(
-      [isDue('ann'), isDue('ann', DAY_MS), await alerts()],
-      [false, true, ['ca-orders-failed']],
-    );
+    assert.equal(isDue('ann'), false);
+    assert.equal(isDue('ann', DAY_MS), true);
+    assert.deepEqual(await alerts(), ['ca-orders-failed']);
   });
 
   it('renews a certificate that lasts only hours', async () => {
@@ -365,7 +370,8 @@ describe('an EST connection without options', () => {
     await round();
     assert.equal(isDue('ann', 5 * HOUR_MS), false);
     await connect(plain);
-    assert.deepEqual([isDue('ann'), isDue('ann', 5 * HOUR_MS)], [false, true]);
+    assert.equal(isDue('ann'), false);
+    assert.equal(isDue('ann', 5 * HOUR_MS), true);
   });
 
   it('does not wait for an imported certificate to expire', async () => {
@@ -391,12 +397,14 @@ describe('revocation at the CA', () => {
     await change('ann', { type: 'RemoveUser' });
     server.intercept = () => ({ status: 503 });
     await round();
-    assert.deepEqual([states(), await alerts()], [['ann issued'], ['ca-revocation-failed']]);
+    assert.deepEqual(states(), ['ann issued']);
+    assert.deepEqual(await alerts(), ['ca-revocation-failed']);
     server.intercept = null;
     await round();
     assert.deepEqual(states(), ['ann issued']);
     await round(MINUTE_MS);
-    assert.deepEqual([states(), await alerts()], [['ann revoked'], []]);
+    assert.deepEqual(states(), ['ann revoked']);
+    assert.deepEqual(await alerts(), []);
   });
 
   describe('for several users', () => {
@@ -413,7 +421,8 @@ describe('revocation at the CA', () => {
       server.needsApproval = true;
       await round();
       await round(HOUR_MS);
-      assert.deepEqual([requested() - before, await alerts()], [2, ['ca-revocation-failed']]);
+      assert.equal(requested() - before, 2);
+      assert.deepEqual(await alerts(), ['ca-revocation-failed']);
     });
 
     it('is not held up by a certificate for which it keeps failing', async () => {
@@ -438,17 +447,16 @@ describe('revocation at the CA', () => {
     server.intercept = ({ method }) =>
       method === 'PUT' ? { status: 201, body: { status: 'submitted' } } : null;
     await round();
-    assert.deepEqual([states(), await alerts()], [['ann issued'], ['ca-revocation-failed']]);
+    assert.deepEqual(states(), ['ann issued']);
+    assert.deepEqual(await alerts(), ['ca-revocation-failed']);
   });
 
   it("follows an operator's revocation, with its reason; the user gets a new certificate", async () => {
     await revokeCertificate(ports, signingKey('ann').certificate, 'keyCompromise', now());
     await ports.waitForModels();
     await round();
-    assert.deepEqual(
-      [states(), orders()[0]?.revocationReason],
-      [['ann revoked', 'ann issued'], 'keyCompromise'],
-    );
+    assert.deepEqual(states(), ['ann revoked', 'ann issued']);
+    assert.equal(orders()[0]?.revocationReason, 'keyCompromise');
   });
 
   it('waits a week for a user whom the directory may restore', async () => {
@@ -507,15 +515,14 @@ describe('revocation at the CA', () => {
     await connect({ protocol: 'est' });
     await change('ann', { type: 'RemoveUser' });
     await round();
-    assert.deepEqual(
-      [reasons(), await alerts()],
-      [['EST cannot revoke certificates'], ['ca-revocation-failed']],
-    );
+    assert.deepEqual(reasons(), ['EST cannot revoke certificates']);
+    assert.deepEqual(await alerts(), ['ca-revocation-failed']);
     await run(externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, { type: 'RemoveExternalIssuer', domain: '*' });
     assert.deepEqual(reasons(), ['the CA is no longer connected']);
     await connect({ autoRevoke: undefined });
     await round();
-    assert.deepEqual([reasons(), states()], [[], ['ann issued']]);
+    assert.deepEqual(reasons(), []);
+    assert.deepEqual(states(), ['ann issued']);
   });
 });
 
@@ -565,7 +572,9 @@ describe('a bulk reissue', () => {
     assert.deepEqual(forecast, { orders: 2, overLimit: 0 });
     await begin(3, { first: 1, revoke: 'at-once' });
     server.needsApproval = true;
-    assert.deepEqual([await work(), await work(), await round()], ['running', 'running', []]);
+    assert.equal(await work(), 'running');
+    assert.equal(await work(), 'running');
+    assert.deepEqual(await round(), []);
     assert.deepEqual(states(), ['ann issued', 'ben issued', 'ann pending']);
     server.needsApproval = false;
     server.issue(orders()[2]!);
@@ -577,7 +586,8 @@ describe('a bulk reissue', () => {
     );
     await connect({ group: 'public', ordersPerMonth: used });
     await run(reissueDecider, REISSUE_STREAM, { type: 'ResumeReissue', perMinute: null });
-    assert.deepEqual([await work(), orders().length], ['running', 3]);
+    assert.equal(await work(), 'running');
+    assert.equal(orders().length, 3);
     await connect({ group: 'public' });
     assert.equal(await work(), 'ended');
     await round();
@@ -615,7 +625,11 @@ describe('a bulk reissue', () => {
     assert.equal(signingKey('ann').certificate, imported);
     const ended = await state();
     assert.ok(ended.status === 'ended');
-    assert.deepEqual([ended.done, ended.failed.map(({ address }) => address)], [1, [at('ann')]]);
+    assert.equal(ended.done, 1);
+    assert.deepEqual(
+      ended.failed.map(({ address }) => address),
+      [at('ann')],
+    );
     assert.match(ended.failed[0]!.why, /imported certificate/);
     assert.equal(ports.models.certificates.get(builtIn)?.status, 'revoked');
   });
@@ -634,13 +648,15 @@ describe('a message whose sender has no certificate from the external CA yet', (
     await connect();
     assert.equal(await mustWait('ann'), false);
     await connect({ whilePending: 'wait' });
-    assert.deepEqual([await mustWait('ann'), await mustWait('ann', HOUR_MS)], [true, false]);
+    assert.equal(await mustWait('ann'), true);
+    assert.equal(await mustWait('ann', HOUR_MS), false);
     isWritable = false;
     assert.equal(await mustWait('ann'), false);
     isWritable = true;
     server.intercept = ({ body }) =>
       body.includes(at('ben')) ? digicertError(400, 'invalid_value', 'no') : null;
     await round();
-    assert.deepEqual([await mustWait('ann'), await mustWait('ben')], [false, false]);
+    assert.equal(await mustWait('ann'), false);
+    assert.equal(await mustWait('ben'), false);
   });
 });

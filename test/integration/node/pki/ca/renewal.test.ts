@@ -76,7 +76,8 @@ describe('background renewal', () => {
     const revoked = (await readCa(gateway.ports, 'people-2'))!.facts.sha256;
     await ca().revoke(revoked, 'cACompromise', meta({ atMs: AT + 2_901 * DAY }));
     await catchUp();
-    assert.deepEqual([before, await renew()], [1, 1]);
+    assert.equal(before, 1);
+    assert.equal(await renew(), 1);
     await catchUp();
     assert.equal(await renew(), 0);
   });

@@ -149,9 +149,10 @@ describe('a proof of delivery in other programs', () => {
     save('statement.p7m', forged);
     assert.match(runShell(verifyStatement).stderr, /no explicit policy/);
     const { code, out } = await verify(path('statement.p7m'), '--ca', path('root.pem'));
-    assert.deepEqual(
-      [code, out],
-      [1, 'NOT PROVEN: the file is signed with a certificate that is not for proofs of delivery\n'],
+    assert.equal(code, 1);
+    assert.equal(
+      out,
+      'NOT PROVEN: the file is signed with a certificate that is not for proofs of delivery\n',
     );
   });
 });

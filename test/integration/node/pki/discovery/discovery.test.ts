@@ -258,16 +258,19 @@ describe('domain key discovery', () => {
         discovery.review({ domain, signingKey, approve }, sender.by('cli'));
       const rejected = await publish();
       await lookUpLater(rejected.document);
-      assert.deepEqual([certificateId(), await alertsOf(sender)], [known, ['domain-key-changed']]);
+      assert.deepEqual(certificateId(), known);
+      assert.deepEqual(await alertsOf(sender), ['domain-key-changed']);
       await review(rejected.signingKey, false);
       await lookUpLater();
-      assert.deepEqual([certificateId(), await alertsOf(sender)], [known, []]);
+      assert.deepEqual(certificateId(), known);
+      assert.deepEqual(await alertsOf(sender), []);
 
       const approved = await publish();
       await lookUpLater(approved.document);
       await assert.rejects(review(rejected.signingKey, true), /not pending review/);
       await review(approved.signingKey, true);
-      assert.deepEqual([certificateId(), await alertsOf(sender)], [approved.keys[0]?.id, []]);
+      assert.deepEqual(certificateId(), approved.keys[0]?.id);
+      assert.deepEqual(await alertsOf(sender), []);
     } finally {
       await reinstalled.stop();
     }
@@ -303,7 +306,9 @@ describe('domain key discovery', () => {
     await discovery.lookUp({ domain }, sender.by('cli'));
     assert.equal(await lookUp(), '', 'the earlier failure no longer delays mail');
     await lookUpLater(active);
-    assert.deepEqual([keys()?.smime, keys()?.openpgp, keys()?.unusable], [null, null, undefined]);
+    assert.equal(keys()?.smime, null);
+    assert.equal(keys()?.openpgp, null);
+    assert.equal(keys()?.unusable, undefined);
     assert.equal((await events()).at(-1), 'DomainKeyWithdrawn');
   });
 });

@@ -168,7 +168,8 @@ async function assertRenews(address: string): Promise<void> {
   const before = keyOf(address);
   await renewOwnKey(parts, before.fingerprint!, by());
   const { fingerprint, secret, hsmParts = {} } = keyOf(address);
-  assert.deepEqual([fingerprint, secret], [before.fingerprint, undefined]);
+  assert.deepEqual(fingerprint, before.fingerprint);
+  assert.equal(secret, undefined);
   assert.equal(Object.keys(hsmParts).length, Object.keys(before.hsmParts ?? {}).length + 1);
   assert.notDeepEqual(pkeskOf(encryptTo(address)).subarray(3, 12), pkeskOf(earlier).subarray(3, 12));
   await assertWorks(address);
@@ -210,7 +211,8 @@ describe('an existing key', () => {
       const context = { api: { residentKeys: { plan } }, print() {} };
       return importCommand.run!(context as never, { select: [term], dryRun: true, reason: '' } as never);
     };
-    assert.deepEqual([await exitsWithZero('authorities'), await exitsWithZero(olga)], [true, false]);
+    assert.equal(await exitsWithZero('authorities'), true);
+    assert.equal(await exitsWithZero(olga), false);
     assert.deepEqual(await problems(ROOT_CA_ID), [null]);
     await assert.rejects(problems('nobody@example.org'), /is not a key/);
   });
@@ -300,7 +302,8 @@ describe('an existing key', () => {
         { fileName: 'key', bytes: gnupg.run(['--export-secret-keys', address]), password: '' },
         by(),
       );
-      assert.deepEqual([await moveIn('imported'), await erase('imported')], [[null], [null]]);
+      assert.deepEqual(await moveIn('imported'), [null]);
+      assert.deepEqual(await erase('imported'), [null]);
       await assertWorks(address);
       await assertRenews(address);
       assert.ok(isImported(keyOf(address)));
@@ -314,10 +317,8 @@ describe('an OpenPGP key generated in the token', () => {
       const address = `new-${algorithm}@example.org`;
       await choose(algorithm);
       await create(address);
-      assert.deepEqual(
-        [keyOf(address).secret, Object.keys(keyOf(address).resident ?? {})],
-        [undefined, [node]],
-      );
+      assert.equal(keyOf(address).secret, undefined);
+      assert.deepEqual(Object.keys(keyOf(address).resident ?? {}), [node]);
       await assertWorks(address);
       gnupg.run(['--import'], Buffer.from(fromBase64Url(parts.models.ownKeys.companyKey()!.facts.publicKey)));
       const listing = () => gnupg.run(['--with-colons', '--check-sigs', address]).toString();
@@ -372,6 +373,7 @@ describe('a root key that is offline', () => {
     const removed = await removeRootKey(parts, settings, { p12: saved.value, password: 'secret' }, by());
     assert.equal(removed.kind, 'done');
     await awaitReadModels(parts);
-    assert.deepEqual([await erase(ROOT_CA_ID), await moveIn(ROOT_CA_ID)], [[], []]);
+    assert.deepEqual(await erase(ROOT_CA_ID), []);
+    assert.deepEqual(await moveIn(ROOT_CA_ID), []);
   });
 });

@@ -256,7 +256,8 @@ describe('keys that only one token has', () => {
     const { isOk, rows } = await run();
     assert.deepEqual(outcomes(rows), [`${ANNA} skipped`, 'bert@example.org skipped']);
     assert.match(rows[0].note, /sealgate reissue start/);
-    assert.deepEqual([isOk, quarantine.length], [false, 1]);
+    assert.equal(isOk, false);
+    assert.equal(quarantine.length, 1);
   });
 
   it('of OpenPGP go on decrypting when their domain has been removed', async () => {

@@ -303,7 +303,8 @@ describe('a replicated key', () => {
       uriByGateway: resident,
       parts: hsmParts,
     });
-    assert.deepEqual([Object.keys(created.resident), created.wrappable], [[ONE, TWO], true]);
+    assert.deepEqual(Object.keys(created.resident), [ONE, TWO]);
+    assert.equal(created.wrappable, true);
     // Gateway 3 gets the new subkey, but lacks the other parts, and so does not count.
     const renewal = await extendOpenPgpInHsm(gateways[TWO], toRef(created.publicKey, created), 'renewed');
     assert.deepEqual(Object.keys(renewal.resident), [TWO]);
@@ -315,7 +316,8 @@ describe('a replicated key', () => {
   it('is unexportable instead if the token cannot wrap its type', async () => {
     assert.match(await tokens.of[ONE].hsm.findWrappingLimit({ type: 'ed25519' }), /cannot wrap Ed25519 keys/);
     const created = await gateways[ONE].generate('edwards', { type: 'ed25519' });
-    assert.deepEqual([created.wrappable, created.copies], [undefined, undefined]);
+    assert.equal(created.wrappable, undefined);
+    assert.equal(created.copies, undefined);
   });
 
   it('stays in the token once the trust is withdrawn, even while the log still shows it', async () => {

@@ -36,7 +36,8 @@ for (const [cores, threads] of [
     const decrypt = createRsaDecrypter(cores);
     await decryptsConcurrently(decrypt);
     await decryptsConcurrently(decrypt);
-    assert.deepEqual([started.mock.callCount(), failed.mock.callCount()], [threads, 0]);
+    assert.deepEqual(started.mock.callCount(), threads);
+    assert.equal(failed.mock.callCount(), 0);
   });
 
 it('decrypts without threads if they cannot be started', async () => {

@@ -147,7 +147,8 @@ describe('a token that rejects an attribute of sealing keys', () => {
       { node, missing: 'mechanism', mechanism: 'support for CKA_WRAP_WITH_TRUSTED' },
     ]);
     const rows = await rowsOf();
-    assert.deepEqual([rows.get('seal')?.problem, rows.get('guard')?.problem], [null, null]);
+    assert.equal(rows.get('seal')?.problem, null);
+    assert.equal(rows.get('guard')?.problem, null);
     assert.equal(rows.get('move-sealing-key')?.problem, 'the token rejects CKA_WRAP_WITH_TRUSTED');
   });
 

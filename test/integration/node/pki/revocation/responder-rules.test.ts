@@ -193,6 +193,7 @@ it('a responder that rejects nonces is asked once more without one', async () =>
       requests += 1;
       return writeOcspErrorResponse(refusal);
     };
-    assert.deepEqual([await ours(always), requests], ['unknown', 2]);
+    assert.equal(await ours(always), 'unknown');
+    assert.equal(requests, 2);
   }
 });

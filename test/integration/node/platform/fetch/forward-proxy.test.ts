@@ -112,7 +112,8 @@ describe('a request through the proxy', () => {
       const end = await guardedExchange(request, own, through());
       assert.equal(end.kind === 'ok' ? Buffer.from(end.bytes).toString() : end.detail, 'POST ocsp');
       const { headers } = seen.at(-1) ?? assert.fail();
-      assert.deepEqual([headers.host, headers['proxy-authorization']], [new URL(url).host, undefined]);
+      assert.deepEqual(headers.host, new URL(url).host);
+      assert.equal(headers['proxy-authorization'], undefined);
       assert.match(headers['user-agent'] ?? '', /^Sealgate\//);
     }
     await proxy.logged(`POST http://www.partner.test:${plain}/ 200 sealgate`);
@@ -144,7 +145,8 @@ describe('a request through the proxy', () => {
 
   it('gets no stale copy from the cache', async () => {
     const url = `http://www.partner.test:${plain}/crl`;
-    assert.deepEqual([formatResult(await get(url)), formatResult(await get(url))], ['1', '2']);
+    assert.equal(formatResult(await get(url)), '1');
+    assert.equal(formatResult(await get(url)), '2');
   });
 
   it('reaches a proxy that uses TLS', async () => {

@@ -59,7 +59,9 @@ describe('redirects', () => {
       const end = await guardedExchange({ ...posted, url }, own);
       assert.equal(end.kind === 'ok' && end.status, 200);
       const { method, path, body, headers } = seen[1] ?? assert.fail();
-      assert.deepEqual([method, path, body], ['POST', '/moved', 'question']);
+      assert.equal(method, 'POST');
+      assert.equal(path, '/moved');
+      assert.equal(body, 'question');
       assert.equal(headers.authorization, posted.headers.authorization);
       assert.equal(headers['user-agent'], `Sealgate/${VERSION}`);
     });
@@ -82,17 +84,17 @@ describe('redirects', () => {
   it('303 continues with a GET', async () => {
     const { url, seen } = await redirecting(303, '/result');
     await guardedExchange({ ...posted, url }, own);
-    assert.deepEqual(
-      [seen[1]?.method, seen[1]?.body, seen[1]?.headers['content-type']],
-      ['GET', '', undefined],
-    );
+    assert.equal(seen[1]?.method, 'GET');
+    assert.equal(seen[1]?.body, '');
+    assert.equal(seen[1]?.headers['content-type'], undefined);
   });
 
   it('take no credentials to another origin', async () => {
     const other = await serve((response) => response.end());
     const { url } = await redirecting(307, other.url);
     await guardedExchange({ ...posted, url }, own);
-    assert.deepEqual([other.seen[0]?.body, other.seen[0]?.headers.authorization], ['question', undefined]);
+    assert.equal(other.seen[0]?.body, 'question');
+    assert.equal(other.seen[0]?.headers.authorization, undefined);
     const identity = { certificate: 'c', key: 'k' };
     const hop = { url: new URL('https://a.example/'), method: 'GET', headers: {}, identity };
     assert.equal(followRedirect(hop, 302, '/x', 'any')?.identity, identity);
@@ -131,7 +133,8 @@ describe('redirects', () => {
   it('stop in a loop, and are not followed where the protocol forbids it', async () => {
     const { url, seen } = await redirecting(302, '/');
     const refused = await guardedGet({ ...limits, url, redirects: 'none' }, own);
-    assert.deepEqual([refused, seen.length], [{ kind: 'failed', detail: 'status 302', status: 302 }, 1]);
+    assert.deepEqual(refused, { kind: 'failed', detail: 'status 302', status: 302 });
+    assert.equal(seen.length, 1);
     assert.deepEqual(await guardedGet({ ...limits, url }, own), {
       kind: 'failed',
       detail: 'more than 10 redirects',

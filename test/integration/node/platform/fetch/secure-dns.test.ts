@@ -27,7 +27,8 @@ describe('a validating resolver', () => {
       Array.from({ length: COUNT }, (_, n) => dns(`h${n}.signed.example`, 'A')),
     );
     for (const [n, { records, isSecure }] of answers.entries()) {
-      assert.deepEqual([records, isSecure], [[`192.0.2.${n % 256}`], true], String(n));
+      assert.deepEqual(records, [`192.0.2.${n % 256}`], String(n));
+      assert.equal(isSecure, true, String(n));
     }
   });
 

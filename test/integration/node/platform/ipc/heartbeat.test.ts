@@ -15,7 +15,8 @@ const SERVE = `import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 it('counts as alive only while its event loop runs', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-pulse-'));
   const path = join(folder, 'pulse.sock');
-  assert.deepEqual([await isAlive(path), await isSilent(path, 0)], [false, false]);
+  assert.equal(await isAlive(path), false);
+  assert.equal(await isSilent(path, 0), false);
   const child = spawn(process.execPath, ['--input-type=module', '-e', SERVE, path], { stdio: 'inherit' });
   t.after(() => {
     child.kill('SIGKILL');

@@ -36,7 +36,8 @@ describe('the ledger over its socket', () => {
       [1],
     );
     assert.equal((await client.head()).position, answer.last);
-    assert.deepEqual([(await client.status()).mode, (await client.status()).writable], ['single', true]);
+    assert.equal((await client.status()).mode, 'single');
+    assert.equal((await client.status()).writable, true);
   });
 
   it('is understood by a process of an earlier version, and understands its ledger', async () => {
@@ -47,7 +48,8 @@ describe('the ledger over its socket', () => {
     const pieces: unknown[] = [];
     await earlier.stream('readStream', { stream: 'thing/9' }, (piece) => void pieces.push(piece)).done;
     earlier.close();
-    assert.deepEqual([events[0]?.stream, pieces], ['thing/9', [{ events, caughtUp: true }]]);
+    assert.equal(events[0]?.stream, 'thing/9');
+    assert.deepEqual(pieces, [{ events, caughtUp: true }]);
     const old = await startIpcServer(join(root, 'earlier.sock'), {
       calls: { read: () => events },
       streams: { readStream: (_, push) => push(pieces[0]) },
@@ -55,7 +57,8 @@ describe('the ledger over its socket', () => {
     });
     const client = createLedgerClient(old.socketPath, 1000);
     try {
-      assert.deepEqual([await client.read(first, 1), await client.readStream('thing/9')], [events, events]);
+      assert.deepEqual(await client.read(first, 1), events);
+      assert.deepEqual(await client.readStream('thing/9'), events);
     } finally {
       client.close();
       await old.close();

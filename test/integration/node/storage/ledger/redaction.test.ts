@@ -93,7 +93,8 @@ describe('redaction through the ledger', () => {
     await feed.waitForPosition((await ledger.redact(changes, META))!);
     assert.deepEqual(models.certificates.listByAddress(ANNA), []);
     assert.equal(models.certificates.listByAddress(GONE).length, 1);
-    assert.deepEqual([inUse.der, models.certificates.get('c1')!.facts.der], [derOf(BRAM), derOf(BRAM)]);
+    assert.deepEqual(inUse.der, derOf(BRAM));
+    assert.deepEqual(models.certificates.get('c1')!.facts.der, derOf(BRAM));
     await feed.stop();
     await ledger.purge();
     assert.deepEqual(await filesContaining(running.layout.root, 'quixberg'), []);
@@ -115,7 +116,8 @@ describe('redaction through the ledger', () => {
   it('gives an export that both verifiers accept, unless a redaction is forged or undone', async () => {
     await exportLog(ledger, fileOf('export'));
     const report = await verifyExport(fileOf('export'));
-    assert.deepEqual([report.firstWrong, report.redacted], [null, { events: 2, lastAtMs: META.atMs }]);
+    assert.equal(report.firstWrong, null);
+    assert.deepEqual(report.redacted, { events: 2, lastAtMs: META.atMs });
     assert.match(secondVerifier(fileOf('export')).out, /^OK 6 events.*\n2 redacted events/);
     const lines = readFileSync(fileOf('export'), 'utf8').split(/(?<=\n)/);
     const [first, second] = await ledger.read(1n, 2);

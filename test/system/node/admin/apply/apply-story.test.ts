@@ -289,10 +289,10 @@ describe('sealgate apply --prune', () => {
     await expectSuccess(apply(all, '--prune'));
     const now = await present();
     assert.deepEqual(Object.keys(now.domains), ['example.org']);
-    assert.deepEqual(
-      [now.operators.tom.enabled, now.timeStampServers, now.connectionLimits, now.seatLimit],
-      [false, {}, {}, 50],
-    );
+    assert.equal(now.operators.tom.enabled, false);
+    assert.deepEqual(now.timeStampServers, {});
+    assert.deepEqual(now.connectionLimits, {});
+    assert.equal(now.seatLimit, 50);
     assert.deepEqual(now.ruleBook, DEFAULT_RULE_SET);
     assert.match(await withoutEvent(() => expectSuccess(apply(all, '--prune'))), NO_CHANGE);
   });

@@ -98,7 +98,8 @@ describe('domains, users and administrators', () => {
     await expectSuccess(run('people', 'enroll', alice, '--name', 'Alice'));
     await expectSuccess(run('people', 'enroll', 'zoe@example.org', '--name', 'Zoë'));
     const again = await run('users', 'add', 'Zoe@example.org', '--name', 'Other');
-    assert.deepEqual([again.code, again.out.trim()], [0, 'already a user, with the name "Zoë"']);
+    assert.equal(again.code, 0);
+    assert.equal(again.out.trim(), 'already a user, with the name "Zoë"');
     assert.doesNotMatch((await run('users', 'list')).out, /Other/);
     assert.match(await expectSuccess(run('people', '--search', 'alice')), /alice@example\.org +Alice/);
     await refused(['people', 'enroll', bob, '--name', 'Bob'], /not in any of your mail domains/);

@@ -73,7 +73,8 @@ const firmOn = async (visitor: Visitor, path: string): Promise<string | undefine
 it("shows the host name's branding before sign-in, and the sender's afterwards", async () => {
   const common = visitorAt(stage.shared.url);
   const own = visitorAt(stage.url);
-  assert.deepEqual([await firmOn(common, '/'), await firmOn(own, '/')], ['Harper Lane', 'Kanzlei Kern']);
+  assert.equal(await firmOn(common, '/'), 'Harper Lane');
+  assert.equal(await firmOn(own, '/'), 'Kanzlei Kern');
   await common.signIn(ADDRESS, PASSWORD);
   const seen = [];
   for (const path of ['/inbox', `/letters/${ofHarper}`, '/account', `/letters/${ofKern}`, '/write'])

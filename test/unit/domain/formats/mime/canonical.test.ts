@@ -58,7 +58,8 @@ describe('a body prepared for signing', () => {
   it('converts 8bit text to quoted-printable, and preserves every byte', () => {
     const bytes = fixture('utf8-8bit.eml');
     const { encoding, sevenBit, part } = prepared(bytes);
-    assert.deepEqual([encoding, sevenBit], ['quoted-printable', true]);
+    assert.equal(encoding, 'quoted-printable');
+    assert.equal(sevenBit, true);
     assert.ok(part.includes('Content-Transfer-Encoding: quoted-printable\r\n') && !part.includes('8bit'));
     assert.doesNotMatch(part.toString('latin1'), /^From |^\./m);
     assert.deepEqual(contents(part), contents(bytes));
@@ -100,7 +101,8 @@ describe('a body prepared for signing', () => {
     assert.ok(forward.sevenBit && !forward.unchanged);
     assert.deepEqual(contents(forward.part), contents(fixture('nested-forward.eml')));
     const signed = prepared(fixture('signed-smime.eml'));
-    assert.deepEqual([signed.unchanged, signed.sevenBit], [true, false]);
+    assert.equal(signed.unchanged, true);
+    assert.equal(signed.sevenBit, false);
   });
   it('escapes 8bit preambles and epilogues in place, and re-encodes 8bit file names', () => {
     const preamble = prepared(fixture('preamble-8bit.eml'));

@@ -99,7 +99,8 @@ describe('a new field', () => {
           for (const write of [textField, structuredField]) {
             try {
               const header = parseHeader(write(name, value), 0)!;
-              assert.deepEqual([header.fields.length, header.malformed.length], [1, 0]);
+              assert.equal(header.fields.length, 1);
+              assert.equal(header.malformed.length, 0);
             } catch (error) {
               assert.ok(error instanceof Error && error.name === 'HeaderFieldRefused', String(error));
             }

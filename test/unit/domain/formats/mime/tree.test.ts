@@ -31,14 +31,18 @@ function assertPartition(entity: MimeEntity, sizeBytes: number): void {
   }
   assert.equal(at, headerEnd);
   if (entity.children.length === 0) {
-    assert.deepEqual([preambleEnd, epilogueStart], [end, end]);
+    assert.deepEqual(preambleEnd, end);
+    assert.deepEqual(epilogueStart, end);
     return;
   }
   at = isMultipart ? preambleEnd : bodyStart;
   assert.ok(bodyStart <= at && at <= epilogueStart && epilogueStart <= end);
   for (const child of entity.children) {
     assert.ok(at <= child.start && child.end <= end, 'child inside, behind the one before');
-    if (!isMultipart) assert.deepEqual([child.start, child.end], [bodyStart, end]);
+    if (!isMultipart) {
+      assert.deepEqual(child.start, bodyStart);
+      assert.deepEqual(child.end, end);
+    }
     assertPartition(child, sizeBytes);
     at = child.end;
   }

@@ -28,7 +28,8 @@ describe('a winmail.dat', () => {
     const report = mock.fn();
     const { html, files } = readTnef(file, createTnefBudget(), report);
     assert.match(html?.text ?? '', /Grüße/);
-    assert.deepEqual([files.length, report.mock.callCount()], [2, 1]);
+    assert.equal(files.length, 2);
+    assert.equal(report.mock.callCount(), 1);
     assert.match(unpackAndSummarise(outlookMail(file, 'x')).notes[0]!, /message body is corrupt/);
   });
 

@@ -102,7 +102,8 @@ describe('the Exchange Online setup script', () => {
     assert.deepEqual(stateOf(tenant), before);
     run(exchangeScript({ ...SETUP, tokens: { ...SETUP.tokens, outgoing: 'new1' } }), tenant);
     const out = tenant.rules.find(({ Name }) => Name === 'Sealgate contoso: out');
-    assert.deepEqual([out?.State, out?.ExceptIfHeaderContainsWords], ['Enabled', ['new1']]);
+    assert.equal(out?.State, 'Enabled');
+    assert.deepEqual(out?.ExceptIfHeaderContainsWords, ['new1']);
   });
 
   it('keeps its rules after newer ones, which may change a message before it is signed', () => {

@@ -98,7 +98,9 @@ describe('routing mail back to a cloud server', () => {
       });
       return state.status === 'active' ? state.certificate?.certificate : undefined;
     };
-    assert.deepEqual([install('PEM'), install('earlier'), install(null)], ['issued', 'PEM', 'PEM']);
+    assert.equal(install('PEM'), 'issued');
+    assert.equal(install('earlier'), 'PEM');
+    assert.equal(install(null), 'PEM');
   });
 
   it('needs a new test after the route has changed', () => {

@@ -131,6 +131,8 @@ describe('the connection policy', () => {
     assert.deepEqual(decision, { kind: 'refused', refusal: 'list-changed' });
     const limits: ConnectionPolicyCommand = { type: 'SetReceiveLimits', limits: { recipientsMax: 5 }, at: 1 };
     const policy = after(set('a', 0), limits, limits);
-    assert.deepEqual([policy.version, policy.limits, policy.rules.length], [1, { recipientsMax: 5 }, 1]);
+    assert.equal(policy.version, 1);
+    assert.deepEqual(policy.limits, { recipientsMax: 5 });
+    assert.equal(policy.rules.length, 1);
   });
 });

@@ -338,10 +338,9 @@ describe('an attached message in base64', () => {
       assert.ok(made?.isAltered);
       const bytes = joinBytes(made.chunks);
       const file = parsed(bytes);
-      assert.deepEqual(
-        [file.contentType.value, getFileName(file), joinText(decodedBody(toOctets(bytes), file))],
-        ['application/octet-stream', 'a.eml.txt', message],
-      );
+      assert.equal(file.contentType.value, 'application/octet-stream');
+      assert.equal(getFileName(file), 'a.eml.txt');
+      assert.deepEqual(joinText(decodedBody(toOctets(bytes), file)), message);
     }
   });
   it('is left alone if it has none', () => {

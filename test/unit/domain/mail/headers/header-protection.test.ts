@@ -110,10 +110,9 @@ describe('header protection of an incoming message', () => {
   it('restores the protected fields', () => {
     const { outer, inner } = protectHeader(original, null, true, 'hidden');
     const restored = restoreHeader(entity(outer).header, entity(inner), []);
-    assert.deepEqual(
-      [restored.scheme, restored.confidential, restored.fromMismatch],
-      ['hp', ['subject', 'keywords', 'thread-topic'], null],
-    );
+    assert.equal(restored.scheme, 'hp');
+    assert.deepEqual(restored.confidential, ['subject', 'keywords', 'thread-topic']);
+    assert.equal(restored.fromMismatch, null);
     const text = lines(restored.fields);
     for (const line of [
       'Subject: The secret plan',
@@ -177,7 +176,8 @@ describe('header protection of an incoming message', () => {
       'From: jo@example.com\nSubject: outer',
       'From: boss@ours.example\nSubject: inner\nContent-Type: text/plain',
     );
-    assert.deepEqual([restored.scheme, restored.fromMismatch], [null, null]);
+    assert.equal(restored.scheme, null);
+    assert.equal(restored.fromMismatch, null);
     assert.ok(
       lines(restored.fields).includes('Subject: outer') && !lines(restored.fields).includes('Subject: inner'),
     );
@@ -187,7 +187,8 @@ describe('header protection of an incoming message', () => {
     const wrap = (from: string, type = 'message/rfc822', inner = 'text/html') =>
       restore(outer, `Content-Type: ${type}\n\nFrom: ${from}\nSubject: plan\nContent-Type: ${inner}`);
     const own = wrap('Jo <Jo@example.com>');
-    assert.deepEqual([own.scheme, own.payload.contentType.value], ['wrapped', 'text/html']);
+    assert.equal(own.scheme, 'wrapped');
+    assert.equal(own.payload.contentType.value, 'text/html');
     assert.deepEqual(lines(own.fields).slice(1), [
       'From: Jo <Jo@example.com>',
       'Subject: plan',
@@ -200,7 +201,8 @@ describe('header protection of an incoming message', () => {
       wrap('jo@example.com', 'message/rfc822', 'application/pkcs7-mime'),
     ];
     for (const { scheme, payload } of others) {
-      assert.deepEqual([scheme, payload.contentType.value], [null, 'message/rfc822']);
+      assert.equal(scheme, null);
+      assert.equal(payload.contentType.value, 'message/rfc822');
     }
   });
   it('treats legacy protected-headers as replacements only', () => {

@@ -42,10 +42,8 @@ describe('a delivery report', () => {
   it('has the three parts of RFC 6522 and is marked as automatically generated', () => {
     const bytes = report();
     const root = parsed(bytes);
-    assert.deepEqual(
-      [root.contentType.value, root.contentType.parameters.get('report-type')],
-      ['multipart/report', 'delivery-status'],
-    );
+    assert.equal(root.contentType.value, 'multipart/report');
+    assert.equal(root.contentType.parameters.get('report-type'), 'delivery-status');
     assert.deepEqual(
       root.children.map((c) => c.contentType.value),
       ['multipart/alternative', 'message/delivery-status', 'text/rfc822-headers'],
@@ -136,7 +134,8 @@ describe('a delivery report', () => {
     await fc.assert(
       fc.property(name, text, (field, value) => {
         const bytes = report({ original: parsed(mail(`${field}: ${value}\n\nx`)).header });
-        assert.deepEqual([parsed(bytes).children.length, parsed(bytes).defects], [3, []]);
+        assert.equal(parsed(bytes).children.length, 3);
+        assert.deepEqual(parsed(bytes).defects, []);
         assert.ok(isSevenBit(inspectForTransport([bytes])));
       }),
       { seed: 6522, numRuns: 1_000 },
@@ -156,7 +155,8 @@ describe('a delivery report', () => {
         const remote = { mta: reply, reply };
         const bytes = report({ envid, recipients: [{ ...recipient, orcpt, text: about, remote }] });
         const root = parsed(bytes);
-        assert.deepEqual([root.children.length, root.defects], [3, []]);
+        assert.equal(root.children.length, 3);
+        assert.deepEqual(root.defects, []);
         assert.ok(isSevenBit(inspectForTransport([bytes])));
       }),
       { seed: 3464, numRuns: 1_000 },

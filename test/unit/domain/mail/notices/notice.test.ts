@@ -242,7 +242,8 @@ describe('a custom text', () => {
       return encodeEvent(noticeTemplateDecider, { type: 'NoticeTemplateSet', domain: '*', template, at: 0 })
         .schema;
     };
-    assert.deepEqual([schemaOf({ subject: '', text: '' }), schemaOf(custom)], [1, 2]);
+    assert.equal(schemaOf({ subject: '', text: '' }), 1);
+    assert.equal(schemaOf(custom), 2);
   });
 });
 

@@ -91,8 +91,10 @@ describe('the password of a pair', () => {
       const pair = given(...events).state();
       return isRenewal(pair, currentPassword(pair, 13)!);
     };
-    assert.deepEqual([renews(made), renews(made, set(12))], [false, true]);
-    assert.deepEqual([renews(offline), renews(made, offline)], [false, true]);
+    assert.equal(renews(made), false);
+    assert.equal(renews(made, set(12)), true);
+    assert.equal(renews(offline), false);
+    assert.equal(renews(made, offline), true);
   });
   it('is revealed to an operator only with an event, even if it is an old one', () => {
     given(made, set(20))

@@ -21,7 +21,8 @@ describe('a template', () => {
       texts: { de: { coverTitle: 'Own' } },
     });
     const template = effectiveTemplate(record, 'de', 'Lake Clinic');
-    assert.deepEqual([template.company, template.accent], ['Clinic', '#aa0000']);
+    assert.equal(template.company, 'Clinic');
+    assert.equal(template.accent, '#aa0000');
     assert.deepEqual(template.texts, { ...standard.texts, coverTitle: 'Own' });
     assert.deepEqual(effectiveTemplate(record, 'fr', '').texts, standardTemplate('', 'fr').texts);
   });

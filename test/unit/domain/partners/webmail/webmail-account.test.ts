@@ -38,7 +38,9 @@ describe('a webmail account', () => {
       .when({ ...anew, type: 'ResetWebmailPassword' })
       .records(reset);
     const { opened: key, password: version, unpublishedVersion } = given(opened, reset).state();
-    assert.deepEqual([key, version, unpublishedVersion], [1, 2, 2]);
+    assert.equal(key, 1);
+    assert.equal(version, 2);
+    assert.equal(unpublishedVersion, 2);
     given()
       .when({ ...anew, type: 'ResetWebmailPassword' })
       .refuses('unknown');
@@ -78,7 +80,10 @@ describe('a webmail account', () => {
       password: version,
     } = given(opened, reset, removed).state();
     // The user has yet to be notified of the password as well.
-    assert.deepEqual([twoFactorRemovedVersion, unpublishedVersion, publishedVersion, version], [3, 3, 1, 2]);
+    assert.equal(twoFactorRemovedVersion, 3);
+    assert.equal(unpublishedVersion, 3);
+    assert.equal(publishedVersion, 1);
+    assert.equal(version, 2);
   });
   it('is passed to the messenger once per password', () => {
     const handed = { type: 'WebmailPasswordHandedOver', password: 1, at: 12 } as const;
@@ -107,7 +112,10 @@ describe('a closed webmail account', () => {
       .when({ ...anew, type: 'ReopenWebmailAccount' })
       .refuses('already-open');
     const state = given(opened, closed, { type: 'WebmailAccountReopened', at: 50 }, reset).state();
-    assert.deepEqual([state.status, state.opened, state.password, state.closed], ['open', 1, 4, null]);
+    assert.equal(state.status, 'open');
+    assert.equal(state.opened, 1);
+    assert.equal(state.password, 4);
+    assert.equal(state.closed, null);
   });
   it('accepts no other change', () => {
     given(opened, closed).when({ type: 'CloseWebmailAccount', by: 'partner', at: 50 }).refuses('unknown');

@@ -81,7 +81,9 @@ describe('the built-in CA', () => {
       const state = given(...events).state();
       return state.status === 'active' && state.crlIsDue;
     };
-    assert.deepEqual([due(created), due(created, crl), due(created, crl, revoked)], [true, false, true]);
+    assert.equal(due(created), true);
+    assert.equal(due(created, crl), false);
+    assert.equal(due(created, crl, revoked), true);
   });
   it('lists a serial number until its certificate has expired (RFC 5280 §3.3)', () => {
     const other: CaEvent = { ...revoked, serial: '0b', notAfter: 900, at: 4 };

@@ -54,13 +54,11 @@ describe('a list', () => {
   it('works in text conditions', () => {
     const says = (subject: string): boolean =>
       holds({ subjectContains: 'list:projects' }, { lists }, { subject });
-    assert.deepEqual(['Re: falcon', 'An operation in May', 'about P-123', 'P-12', 'Lunch'].map(says), [
-      true,
-      true,
-      true,
-      false,
-      false,
-    ]);
+    assert.equal(says('Re: falcon'), true);
+    assert.equal(says('An operation in May'), true);
+    assert.equal(says('about P-123'), true);
+    assert.equal(says('P-12'), false);
+    assert.equal(says('Lunch'), false);
     const facts: Partial<MailFacts> = {
       header: () => ['Operation X'],
       attachments: [{ name: 'falcon', type: 'text/plain' }],

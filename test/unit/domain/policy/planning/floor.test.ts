@@ -271,6 +271,7 @@ describe('rules that cannot meet the floor', () => {
       rule('divert', { always: true }, { do: 'nothing' }, { do: 'forward', to: [VAULT], instead: true }),
     ]);
     const { copies, end } = planRecipient(rules, { ...mail, conversation: 'portal' }, partner);
-    assert.deepEqual([copies, end], [[], { kind: 'hold', reason: 'below-floor-conversation' }]);
+    assert.deepEqual(copies, []);
+    assert.deepEqual(end, { kind: 'hold', reason: 'below-floor-conversation' });
   });
 });

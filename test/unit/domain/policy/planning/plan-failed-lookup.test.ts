@@ -42,10 +42,9 @@ describe('after a failed lookup, a message', () => {
   it('waits, and is then bounced with the true reason instead of being sent unencrypted', () => {
     for (const otherwise of ['clear', 'back-to-sender']) {
       const plan = planOf([rule([encrypt(otherwise, 'smime')])], failed);
-      assert.deepEqual(
-        [formatReason(plan.awaitsLookup ?? ''), plan.copies, plan.end],
-        ['key lookup failed: Server: status 429', [], bounced],
-      );
+      assert.equal(formatReason(plan.awaitsLookup ?? ''), 'key lookup failed: Server: status 429');
+      assert.deepEqual(plan.copies, []);
+      assert.deepEqual(plan.end, bounced);
     }
   });
 
@@ -73,21 +72,25 @@ describe('after a failed lookup, a message', () => {
       sender: null,
       author: null,
     });
-    assert.deepEqual([plan.copies, plan.end.kind], [[], 'hold']);
+    assert.deepEqual(plan.copies, []);
+    assert.equal(plan.end.kind, 'hold');
   });
 
   it('waits before it falls back to a PDF or the quarantine', () => {
     const withPdf = { ...failed, possible: { ...failed.possible, pdf: true } };
     const pdf = planOf([rule([encrypt('clear', 'smime', 'pdf')])], withPdf);
-    assert.deepEqual([pdf.awaitsLookup !== undefined, pdf.copies[0]?.protection.encrypt], [true, 'pdf']);
+    assert.notEqual(pdf.awaitsLookup, undefined);
+    assert.equal(pdf.copies[0]?.protection.encrypt, 'pdf');
     const quarantined = planOf([rule([encrypt('hold', 'smime')])], failed);
-    assert.deepEqual([quarantined.awaitsLookup !== undefined, quarantined.end.kind], [true, 'hold']);
+    assert.notEqual(quarantined.awaitsLookup, undefined);
+    assert.equal(quarantined.end.kind, 'hold');
   });
 
   it('is sent unencrypted after the wait if the administrator allows it, and the trace says so', () => {
     const allowed: RecipientFacts = { ...keyless, failedLookups: [{ ...failure, allowsUnencrypted: true }] };
     const plan = planOf([rule([encrypt('clear', 'smime')])], allowed);
-    assert.deepEqual([plan.awaitsLookup !== undefined, plan.end.kind], [true, 'delivered']);
+    assert.notEqual(plan.awaitsLookup, undefined);
+    assert.equal(plan.end.kind, 'delivered');
     assert.match(plan.reasons.map(formatReason).join(), /sent unencrypted after a failed lookup/);
   });
 
@@ -95,10 +98,9 @@ describe('after a failed lookup, a message', () => {
     const allowed = { ...failure, allowsUnencrypted: true } as const;
     const known: RecipientFacts = { ...keyless, failedLookups: [allowed, { ...allowed, isKeyKnown: true }] };
     const plan = planOf([rule([encrypt('clear', 'smime')])], known);
-    assert.deepEqual(
-      [plan.awaitsLookup !== undefined, plan.copies, plan.end.kind],
-      [true, [], 'back-to-sender'],
-    );
+    assert.notEqual(plan.awaitsLookup, undefined);
+    assert.deepEqual(plan.copies, []);
+    assert.equal(plan.end.kind, 'back-to-sender');
   });
 
   it('does not wait if the key would change nothing, or another key protects as well', () => {

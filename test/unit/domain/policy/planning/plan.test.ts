@@ -67,21 +67,24 @@ describe('a reply to a message from the contact page', () => {
   it('goes to webmail, with an emailed code, if its rule would send it unencrypted', () => {
     for (const actions of [[{ do: 'nothing' }], [{ do: 'sign' }], [ifPossible]]) {
       const { encrypt, signIn } = planWith(actions).copies[0]?.protection ?? {};
-      assert.deepEqual([encrypt, signIn], ['webmail', ['email']]);
+      assert.equal(encrypt, 'webmail');
+      assert.deepEqual(signIn, ['email']);
     }
   });
 
   it('uses a known key, and bounces if nothing can protect it', () => {
     assert.equal(planWith([{ do: 'nothing' }], partner).copies[0]?.protection.encrypt, 'smime');
     const { copies, end } = planWith([ifPossible], nobody);
-    assert.deepEqual([copies, end.kind], [[], 'back-to-sender']);
+    assert.deepEqual(copies, []);
+    assert.equal(end.kind, 'back-to-sender');
   });
 
   it('never weakens a rule, and leaves internal mail alone', () => {
     assert.equal(planWith([{ ...ifPossible, otherwise: 'hold' }]).end.kind, 'hold');
     assert.equal(planWith([{ do: 'delete' }]).end.kind, 'deleted');
     const byPassword = planWith([{ ...ifPossible, methods: ['webmail'] }]).copies[0]?.protection;
-    assert.deepEqual([byPassword?.encrypt, byPassword?.signIn ?? ['password']], ['webmail', ['password']]);
+    assert.equal(byPassword?.encrypt, 'webmail');
+    assert.deepEqual(byPassword?.signIn ?? ['password'], ['password']);
     assert.equal(planWith([{ do: 'nothing' }], colleague).copies[0]?.untouched, true);
   });
 });
@@ -194,7 +197,8 @@ describe('the default rule set', () => {
     const plan = planRecipient(defaults, passedOn, partner);
     assert.deepEqual(plan.end, { kind: 'delivered' });
     const { sign, encrypt } = plan.copies[0]?.protection ?? {};
-    assert.deepEqual([sign, encrypt], [null, 'smime']);
+    assert.equal(sign, null);
+    assert.equal(encrypt, 'smime');
   });
 
   it('does not sign mail that does not come from inside', () => {

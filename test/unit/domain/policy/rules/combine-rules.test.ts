@@ -96,7 +96,8 @@ for (const [when, asking] of REQUESTS)
     it('is stopped by a later rule, and encrypted on release', () => {
       assert.equal(plan(before({ do: 'backToSender' }), asking).end.kind, 'back-to-sender');
       const quarantined = plan(before({ do: 'hold' }), asking);
-      assert.deepEqual([quarantined.end.kind, quarantined.rule], ['hold', 'later']);
+      assert.equal(quarantined.end.kind, 'hold');
+      assert.equal(quarantined.rule, 'later');
       assert.equal(
         plan(before({ do: 'hold' }), asking, { past: ['later'] }).copies[0]?.protection.encrypt,
         'smime',
@@ -108,10 +109,9 @@ for (const [when, asking] of REQUESTS)
         before({ do: 'nothing' }, SCAN, { do: 'alert', to: ['dpo@example.org'] }),
         asking,
       );
-      assert.deepEqual(
-        [asks?.scan?.infected, asks?.alertTo, copies[0]?.protection.encrypt],
-        ['hold', ['dpo@example.org'], 'smime'],
-      );
+      assert.equal(asks?.scan?.infected, 'hold');
+      assert.deepEqual(asks?.alertTo, ['dpo@example.org']);
+      assert.equal(copies[0]?.protection.encrypt, 'smime');
     });
   });
 
@@ -140,7 +140,8 @@ describe('a requested rule', () => {
     const second = rule('second', { sensitivity: 'private' }, encrypt(['openpgp']));
     const rules = ruleSet(KEYWORD, second, rule('later', IBAN, { ...ANY_METHOD, headers: 'hidden' }));
     const { protection } = plan(rules, { ...SECURE, sensitivity: 'private' }).copies[0]!;
-    assert.deepEqual([protection.encrypt, protection.headers], ['openpgp', 'hidden']);
+    assert.equal(protection.encrypt, 'openpgp');
+    assert.equal(protection.headers, 'hidden');
   });
 
   it('is not hidden by another command', () => {
@@ -161,7 +162,9 @@ describe('a requested rule', () => {
     const general = (...actions: object[]): RecipientPlan =>
       plan(ruleSet(KEYWORD, rule('all', { direction: 'outgoing' }, ...actions)), SECURE, { to: keyless });
     const { rule: name, copies, asks } = general(encrypt(['smime']), SCAN);
-    assert.deepEqual([name, copies[0]?.protection.encrypt, asks?.scan?.infected], ['asked', 'pdf', 'hold']);
+    assert.equal(name, 'asked');
+    assert.equal(copies[0]?.protection.encrypt, 'pdf');
+    assert.equal(asks?.scan?.infected, 'hold');
     assert.equal(general({ do: 'backToSender' }).end.kind, 'delivered');
   });
 

@@ -51,7 +51,8 @@ describe('the rule set', () => {
       encodeEvent(ruleSetDecider, { type: 'RuleBookPublished', book, at }).schema;
     const older = defaultRuleSetForFormat(2);
     assert.ok('ruleSet' in parseRuleSet(older));
-    assert.deepEqual([schemaOf(DEFAULT_RULE_SET), schemaOf(older)], [2, 1]);
+    assert.equal(schemaOf(DEFAULT_RULE_SET), 2);
+    assert.equal(schemaOf(older), 1);
     assert.equal(schemaOf({ ...older, meetingRequests: 'signed' }), 2);
     // The same words inside user-supplied text do not count.
     const commands = { quoted: '"isBounce": "tagSubject":"problems"' };

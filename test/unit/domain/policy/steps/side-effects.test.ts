@@ -89,7 +89,8 @@ describe('a message to a user without keys in another organisation on the gatewa
 
   it('bounces with the Encrypt button if a rule would redirect it unencrypted', () => {
     const plan = planWithButton({ deliverTo: 'keyless@partner.example', actions: [{ do: 'nothing' }] });
-    assert.deepEqual([plan.copies, plan.end.kind], [[], 'back-to-sender']);
+    assert.deepEqual(plan.copies, []);
+    assert.equal(plan.end.kind, 'back-to-sender');
   });
 });
 

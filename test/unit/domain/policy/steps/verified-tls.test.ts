@@ -39,7 +39,8 @@ describe('the tls method', () => {
 
   it('is chosen in its turn, with a signature, and needs rule set schema 7', () => {
     const plan = planOf({}, usual);
-    assert.deepEqual([outcome(plan), plan.copies[0]?.protection.sign], ['dane', 'smime']);
+    assert.equal(outcome(plan), 'dane');
+    assert.equal(plan.copies[0]?.protection.sign, 'smime');
     assert.equal(outcome(planOf({ possible: partner.possible }, usual)), 'smime');
     assert.equal(outcome(planOf({ tls: { level: null, cause: 'no' } }, usual)), 'pdf');
     assert.equal(outcome(planOf({ tls: undefined }, usual)), 'pdf');
@@ -54,7 +55,8 @@ describe('the tls method', () => {
     assert.equal(outcome(planOf({ exactProfile: 'strict' }, { actions: [only] })), 'hold');
     const via = (name: string, facts = {}) => planOf(facts, { actions: [only, { do: 'route', via: name }] });
     assert.match(via('relay').reasons.map(formatReason).join(), /the route relay is not approved/);
-    assert.deepEqual([outcome(via('relay')), outcome(via('approved'))], ['hold', 'listed']);
+    assert.equal(outcome(via('relay')), 'hold');
+    assert.equal(outcome(via('approved')), 'listed');
     assert.equal(outcome(via('approved', { tls: { level: null, cause: 'excluded' } })), 'hold');
   });
 
@@ -69,7 +71,8 @@ describe('the tls method', () => {
     for (const facts of [{ tlsFailure: 'expired' }, { wasBoundToTls: true, tls: undefined }] as const)
       for (const action of [encrypt('clear', 'tls'), { do: 'nothing' }]) {
         const plan = planOf(facts, { actions: [action] });
-        assert.deepEqual([outcome(plan), plan.copies], ['tls-failed', []]);
+        assert.equal(outcome(plan), 'tls-failed');
+        assert.deepEqual(plan.copies, []);
       }
   });
 
@@ -80,10 +83,12 @@ describe('the tls method', () => {
       failedLookups: [{ ...failed, allowsUnencrypted: true }],
     } as const;
     const exposed = planOf(facts, { actions: [encrypt('clear', 'tls')] });
-    assert.deepEqual([outcome(exposed), exposed.copies], ['tls-lookup-failed', []]);
+    assert.equal(outcome(exposed), 'tls-lookup-failed');
+    assert.deepEqual(exposed.copies, []);
     assert.match(formatReason(exposed.awaitsLookup ?? ''), /SERVFAIL/);
     const next = planOf(facts, usual);
-    assert.deepEqual([outcome(next), next.awaitsLookup], ['pdf', undefined]);
+    assert.equal(outcome(next), 'pdf');
+    assert.equal(next.awaitsLookup, undefined);
   });
 });
 

@@ -42,10 +42,9 @@ it('writes a complete rule set without warnings for every combination', () => {
       for (const trigger of triggers) {
         const ruleSet = chosen({ withoutKey, otherMail, ...trigger });
         assert.deepEqual(parseRuleSet(ruleSet), { ruleSet, warnings: [] });
-        assert.deepEqual(
-          [findWeakenedRules(ruleSet), coverageGaps(ruleSet), lacksConversationRule(ruleSet)],
-          [[], [], false],
-        );
+        assert.deepEqual(findWeakenedRules(ruleSet), []);
+        assert.deepEqual(coverageGaps(ruleSet), []);
+        assert.equal(lacksConversationRule(ruleSet), false);
       }
 });
 

@@ -57,10 +57,8 @@ describe('released commands', () => {
 
   it('pass a former flag to the renamed option', async () => {
     const { name, readInput } = await parse('queue', 'release', 'a', '--past-rule', '--reason', 'checked');
-    assert.deepEqual(
-      [name, readInput()],
-      ['quarantine release', { holdIds: ['a'], skipRule: true, reason: 'checked' }],
-    );
+    assert.equal(name, 'quarantine release');
+    assert.deepEqual(readInput(), { holdIds: ['a'], skipRule: true, reason: 'checked' });
   });
 });
 

@@ -42,8 +42,10 @@ describe('a long list in the CLI', () => {
     };
     const screen = await followCursor(1, ask);
     const all = await followCursor(Infinity, ask);
-    assert.deepEqual([screen.rows, screen.isTruncated], [['a'], true]);
-    assert.deepEqual([all.rows, all.isTruncated], [['a', 'b', 'c'], false]);
+    assert.deepEqual(screen.rows, ['a']);
+    assert.equal(screen.isTruncated, true);
+    assert.deepEqual(all.rows, ['a', 'b', 'c']);
+    assert.equal(all.isTruncated, false);
   });
 
   it('formats a table with more rows than a function call can have arguments', () => {

@@ -74,7 +74,8 @@ it("says on standard error how many matching messages the other gateways have, a
   for (const words of [['quarantine'], ['queue'], ['queue', '--by-domain']]) {
     error.mock.resetCalls();
     const { text, isOk } = await runWith(respond, ...words, '--from', 'a@b.example');
-    assert.deepEqual([text.split('\n').length, isOk], [1, true]);
+    assert.equal(text.split('\n').length, 1);
+    assert.equal(isOk, true);
     const notes = error.mock.calls.map((call) => call.arguments[0]).join('\n');
     assert.match(
       notes,

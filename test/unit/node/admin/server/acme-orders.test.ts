@@ -68,8 +68,11 @@ describe('renewal information', () => {
     };
     assert.equal(await after(0), false);
     reply = [200, windowAt(19_999 * DAY_MS)];
-    assert.deepEqual([await after(1), state.asked], [false, [`renewalInfo/${ID}`]]);
-    assert.deepEqual([await after(1), await after(11), await after(1)], [true, false, true]);
+    assert.equal(await after(1), false);
+    assert.deepEqual(state.asked, [`renewalInfo/${ID}`]);
+    assert.equal(await after(1), true);
+    assert.equal(await after(11), false);
+    assert.equal(await after(1), true);
   });
 
   it('is ignored if it is missing or invalid', async () => {
@@ -81,7 +84,8 @@ describe('renewal information', () => {
     for (const reply of replies) {
       const { state, ports } = stage(() => reply);
       const isAdvised = createRenewalAdvice(ports);
-      assert.deepEqual([await isAdvised(terms, PEM), await isAdvised(terms, PEM)], [false, false]);
+      assert.equal(await isAdvised(terms, PEM), false);
+      assert.equal(await isAdvised(terms, PEM), false);
       assert.equal(state.asked.length, 1);
     }
   });

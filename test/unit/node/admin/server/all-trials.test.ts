@@ -37,7 +37,10 @@ it('counts the newest messages of all gateways together, and lists first those t
     [trialResult(change('held'), 9, 7, 5, 1), trialResult(change('in-clear'), 8, 2)],
     4,
   );
-  assert.deepEqual([all.mails, all.recipients, all.sinceMs, all.changed], [4, 4, 5, 4]);
+  assert.equal(all.mails, 4);
+  assert.equal(all.recipients, 4);
+  assert.equal(all.sinceMs, 5);
+  assert.equal(all.changed, 4);
   assert.deepEqual(
     all.groups.map(({ effect, recipients, examples }) => [effect, recipients, examples[0]?.spoolId]),
     [
@@ -53,7 +56,10 @@ it('counts a message once if two gateways have its record', () => {
     [trialResult(change('held'), 9, 7), trialResult(change('held'), 9, 7, 5)],
     10,
   );
-  assert.deepEqual([all.mails, all.recipients, all.changed, all.unknown[0]?.recipients], [3, 3, 3, 3]);
+  assert.equal(all.mails, 3);
+  assert.equal(all.recipients, 3);
+  assert.equal(all.changed, 3);
+  assert.equal(all.unknown[0]?.recipients, 3);
   assert.deepEqual(
     all.groups[0]?.examples.map(({ spoolId }) => spoolId),
     ['mail-9', 'mail-7', 'mail-5'],
@@ -62,5 +68,7 @@ it('counts a message once if two gateways have its record', () => {
 
 it('reports when there are no messages at all', () => {
   const { mails, sinceMs, groups } = mergeDraftResults([], 10);
-  assert.deepEqual([mails, sinceMs, groups], [0, null, []]);
+  assert.equal(mails, 0);
+  assert.equal(sinceMs, null);
+  assert.deepEqual(groups, []);
 });

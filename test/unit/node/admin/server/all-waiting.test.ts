@@ -153,7 +153,10 @@ describe('the waiting messages of all gateways', () => {
   it('name a gateway that does not respond, and an older one that has more than it can list', async () => {
     const { queued } = cluster(gateway([700]), earlier(gateway(upTo(600))));
     const { rows, total, next, partial } = await queued({ limit: 2000 });
-    assert.deepEqual([rows.length, total, next, partial], [501, 601, null, ['gw-2']]);
+    assert.equal(rows.length, 501);
+    assert.equal(total, 601);
+    assert.equal(next, null);
+    assert.deepEqual(partial, ['gw-2']);
     assert.deepEqual((await cluster(gateway([1]), async () => null).held({})).silent, ['gw-2']);
   });
 

@@ -79,7 +79,8 @@ describe('the certificate list', () => {
       undecidedIds: new Set<string>(),
     };
     const [row] = (await listCertificates(parts, request, { validator: revoked as never, ...rows })).rows;
-    assert.deepEqual([row?.revoked, row?.usable], [true, false]);
+    assert.equal(row?.revoked, true);
+    assert.equal(row?.usable, false);
   });
 
   it('validates none if the kind or technology filter excludes them all', async () => {

@@ -36,7 +36,9 @@ function mail(
 describe('a test message', () => {
   it('passes when it is delivered', () => {
     const found = evaluateTestMessage('out', [mail('sent', [attempt('delivered', '250 ok')])]);
-    assert.deepEqual([found.state, found.answer, found.hint], ['passed', '250 ok', null]);
+    assert.equal(found.state, 'passed');
+    assert.equal(found.answer, '250 ok');
+    assert.equal(found.hint, null);
   });
 
   it("has not arrived, or was not recognised as this customer's", () => {
@@ -56,9 +58,11 @@ describe('a test message', () => {
     const denied = '550 5.7.64 TenantAttribution; Relay Access Denied SMTP';
     const first = attempt('deferred', '451 4.7.500 Server busy', 1);
     const refused = evaluateTestMessage('out', [mail('returned', [first, attempt('failed', denied, 2)])]);
-    assert.deepEqual([refused.state, refused.hint], ['returned', 'not-attributed']);
+    assert.equal(refused.state, 'returned');
+    assert.equal(refused.hint, 'not-attributed');
     const waits = evaluateTestMessage('out', [mail('sending', [first])]);
-    assert.deepEqual([waits.state, waits.hint], ['waits', 'busy']);
+    assert.equal(waits.state, 'waits');
+    assert.equal(waits.hint, 'busy');
     assert.equal(evaluateTestMessage('out', [mail('in-line')]).state, 'on-its-way');
     assert.equal(evaluateTestMessage('out', [mail('returned')]).state, 'sent-back'); // Caused by a rule, so no server was contacted.
   });

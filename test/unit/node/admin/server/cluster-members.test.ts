@@ -97,6 +97,8 @@ describe('the member rows', () => {
     const silent = rowsOf(facts, [{ node: 'b', isResponsive: false, clockOffsetMs: null, report: null }]);
     assert.deepEqual(there(silent), [true, false, null]);
     const [, full] = rowsOf(facts, [{ node: 'b', isResponsive: true, clockOffsetMs: 7, report }]);
-    assert.deepEqual([full?.alive, full?.refusal, full?.clockOffsetMs], [true, 'disk-full', 7]);
+    assert.equal(full?.alive, true);
+    assert.equal(full?.refusal, 'disk-full');
+    assert.equal(full?.clockOffsetMs, 7);
   });
 });

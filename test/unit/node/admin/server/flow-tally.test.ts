@@ -75,7 +75,9 @@ it('counts each recipient by how the message was sent or received', async (t) =>
     'decided incoming clear passed': 1,
     'sent delivered': 1,
   });
-  assert.deepEqual([transit.sumMs, transit.within[2.5], transit.within[5]], [3_000, undefined, 1]);
+  assert.equal(transit.sumMs, 3_000);
+  assert.equal(transit.within[2.5], undefined);
+  assert.equal(transit.within[5], 1);
 });
 
 it('counts nothing twice after a restart, a rotation, or a move of the files', async (t) => {

@@ -123,15 +123,19 @@ describe('the status of a recipient', () => {
     it(`is ${status} ${when}`, () => {
       const row = rowFor(...records);
       assert.deepEqual(row.recipients, [ANN]);
-      assert.deepEqual([row.outcomes[0]?.status, row.status, row.state], [status, status, state]);
+      assert.deepEqual(row.outcomes[0]?.status, status);
+      assert.deepEqual(row.status, status);
+      assert.deepEqual(row.state, state);
     });
 
   it('does not depend on a copy for the archive, although a stuck copy shows in the message', () => {
     const withArchive = decided(1, { copies: [copy(ANN), copy(ARCHIVE)] });
     const onlyArchived = rowFor(withArchive, sent(2, 'removed'), sent(3, 'delivered', {}, ARCHIVE));
-    assert.deepEqual([onlyArchived.outcomes[0]?.status, onlyArchived.status], ['deleted', 'deleted']);
+    assert.equal(onlyArchived.outcomes[0]?.status, 'deleted');
+    assert.equal(onlyArchived.status, 'deleted');
     const stuck = rowFor(withArchive, sent(2, 'delivered'), sent(3, 'deferred', {}, ARCHIVE));
-    assert.deepEqual([stuck.outcomes[0]?.status, stuck.status], ['delivered', 'deferred']);
+    assert.equal(stuck.outcomes[0]?.status, 'delivered');
+    assert.equal(stuck.status, 'deferred');
   });
 
   it('makes the message delivered only if every recipient has it', () => {

@@ -34,11 +34,9 @@ describe('the entries that operators may change', () => {
       'tryOut',
     ]) {
       assert.ok(ENTRY_NAMES.includes(name), name);
-      assert.deepEqual(
-        [getManagingRole(name), isShareable(name), isExemptFromApproval(name)],
-        [null, false, false],
-        name,
-      );
+      assert.equal(getManagingRole(name), null, name);
+      assert.equal(isShareable(name), false, name);
+      assert.equal(isExemptFromApproval(name), false, name);
     }
   });
 
@@ -52,7 +50,8 @@ describe('the entries that operators may change', () => {
   it('give sizes and durations to forms as numbers', () => {
     const entries = listSettingsEntries('send: {lifetimeMs: 2d, retryAfterMs: [1m, 5000]}');
     const jsonOf = (name: string) => entries.find((entry) => entry.name === name)?.json;
-    assert.deepEqual([jsonOf('send.lifetimeMs'), jsonOf('send.retryAfterMs')], ['172800000', '[60000,5000]']);
+    assert.equal(jsonOf('send.lifetimeMs'), '172800000');
+    assert.equal(jsonOf('send.retryAfterMs'), '[60000,5000]');
   });
 
   it('do not reveal a password embedded in a URL', () => {

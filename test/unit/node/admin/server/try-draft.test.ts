@@ -173,12 +173,20 @@ it('does not report a message as quarantined just because its sender needed no d
   const found = (because: 'not-asked' | 'silent') =>
     trialResult('inside', draft.ruleSet, { attributes: {}, groups: [], unknown: { ...asked, because } });
   const { changed, unknown } = found('not-asked');
-  assert.deepEqual([changed.length, unknown.map(({ asked }) => asked)], [0, ['*people']]);
+  assert.equal(changed.length, 0);
+  assert.deepEqual(
+    unknown.map(({ asked }) => asked),
+    ['*people'],
+  );
   assert.equal(found('silent').changes[0]?.effect, 'held');
 });
 
 it('does not guess whether a new forwarding target has a key', () => {
   const forward = { do: 'forward', to: ['eve@else.example'] };
   const { changed, unknown } = trialResult('outside', createRuleSet(encrypt, forward));
-  assert.deepEqual([changed.length, unknown.map(({ asked }) => asked)], [0, ['eve@else.example']]);
+  assert.equal(changed.length, 0);
+  assert.deepEqual(
+    unknown.map(({ asked }) => asked),
+    ['eve@else.example'],
+  );
 });

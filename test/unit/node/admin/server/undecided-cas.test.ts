@@ -36,8 +36,8 @@ it('are merged into one row, whichever gateway received the messages, even if on
   const parts = { models: new ReadModels(), queryGateways } as unknown as AuthoritiesDeps;
   const [row, ...others] = await createTrustDecisionMethods(parts).undecided();
   assert.deepEqual(others, []);
-  assert.deepEqual(
-    [row?.addresses, row?.mails, row?.firstAtMs, row?.lastAtMs],
-    [['ann@x.example', 'bob@x.example'], 4, NOW - 7, NOW + 5],
-  );
+  assert.deepEqual(row?.addresses, ['ann@x.example', 'bob@x.example']);
+  assert.equal(row?.mails, 4);
+  assert.deepEqual(row?.firstAtMs, NOW - 7);
+  assert.deepEqual(row?.lastAtMs, NOW + 5);
 });

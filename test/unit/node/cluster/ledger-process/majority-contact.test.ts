@@ -30,5 +30,7 @@ it('keeps that time across a restart, also without offline operation, and not wh
   const restarted = open();
   await restarted.poll();
   const { upToDateAtMs, untilMs, active } = await restarted.status();
-  assert.deepEqual([upToDateAtMs, untilMs, active], [995_000, null, false]);
+  assert.equal(upToDateAtMs, 995_000);
+  assert.equal(untilMs, null);
+  assert.equal(active, false);
 });

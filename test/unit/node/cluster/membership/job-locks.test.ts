@@ -28,7 +28,10 @@ it('has one holder, is only read while it is held, and is taken over from a non-
     [true, false, true],
   );
   writing = 0;
-  assert.deepEqual([await a.acquireJobLock('crl'), await b.acquireJobLock('crl'), writing], [true, false, 0]);
+  assert.equal(await a.acquireJobLock('crl'), true);
+  assert.equal(await b.acquireJobLock('crl'), false);
+  assert.equal(writing, 0);
   members.delete('a');
-  assert.deepEqual([await b.acquireJobLock('crl'), await a.acquireJobLock('crl')], [true, false]);
+  assert.equal(await b.acquireJobLock('crl'), true);
+  assert.equal(await a.acquireJobLock('crl'), false);
 });

@@ -79,7 +79,9 @@ describe('the replacement of a voter', () => {
     const plan = planReplacement(before, lost);
     assert.deepEqual(plan, { steps: ['spare', 'out', 'votes'], spare: 'gw-4' });
     const { steps, at, now } = replacementProgress(before, replacementOf(before, lost, 0));
-    assert.deepEqual([steps, at, now], [plan.steps, 1, { stage: 'remove' }]);
+    assert.deepEqual(steps, plan.steps);
+    assert.equal(at, 1);
+    assert.deepEqual(now, { stage: 'remove' });
     const late = withMember(threeVoters, { ...follower, behind: 1000 });
     assert.equal(planReplacement(late, lost).spare, '');
   });
@@ -104,7 +106,8 @@ describe('the replacement of a witness', () => {
     const steps = ['free', 'witness-token', 'votes'];
     assert.deepEqual(planReplacement(pairWithWitness, witness), { steps, spare: '' });
     const first = replacementProgress(pairWithWitness, asked);
-    assert.deepEqual([first.at, first.now], [0, { stage: 'remove' }]);
+    assert.equal(first.at, 0);
+    assert.deepEqual(first.now, { stage: 'remove' });
     const pair = withoutMember(pairWithWitness, witness.node);
     assert.deepEqual(
       pair.members.map(({ role }) => role),
@@ -114,7 +117,8 @@ describe('the replacement of a witness', () => {
     assert.deepEqual(unsettled.now, { stage: 'votes', there: 1, count: 1, waitsFor: 'a voter goes' });
     assert.equal(unsettled.at, 0);
     const free = replacementProgress(pair, asked);
-    assert.deepEqual([free.at, free.now], [1, { stage: 'token', joins: 'witness' }]);
+    assert.equal(free.at, 1);
+    assert.deepEqual(free.now, { stage: 'token', joins: 'witness' });
     const [memberA, memberB] = pair.members as [ClusterMemberRow, ClusterMemberRow];
     const again = { ...witness, node: 'witness-2-0000000a', name: 'witness-2' };
     const full = { ...pair, members: [memberA, { ...memberB, role: 'voter' as const }, again] };
@@ -126,6 +130,7 @@ describe('the replacement of a witness', () => {
     assert.deepEqual(planReplacement(before, witness), { steps: ['spare', 'out', 'votes'], spare: 'gw-4' });
     const after = allVote(withoutMember(before, witness.node));
     const { at, now } = replacementProgress(after, replacementOf(before, witness, 0));
-    assert.deepEqual([at, now], [3, { stage: 'done' }]);
+    assert.equal(at, 3);
+    assert.deepEqual(now, { stage: 'done' });
   });
 });

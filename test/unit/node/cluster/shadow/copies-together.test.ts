@@ -96,7 +96,8 @@ describe('concurrent copies', () => {
     const { store, answer } = holderOf(t, mails[1]!.id);
     const { methods, copy } = ownerOf(answer);
     assert.deepEqual(await copy(mails), [204, 410, 204]);
-    assert.deepEqual([methods, store.count], [['POST'], 2]);
+    assert.deepEqual(methods, ['POST']);
+    assert.equal(store.count, 2);
     for (const { id, bytes } of [mails[0]!, mails[2]!])
       assert.deepEqual(readFileSync(store.copyPath('a', 1, id)), bytes);
   });
@@ -109,14 +110,16 @@ describe('concurrent copies', () => {
 
   it('are all rejected under an expired epoch', async (t) => {
     const { store, answer } = holderOf(t);
-    assert.deepEqual([await ownerOf(answer).copy(mailsOf(2), 0), store.count], [[409, 409], 0]);
+    assert.deepEqual(await ownerOf(answer).copy(mailsOf(2), 0), [409, 409]);
+    assert.equal(store.count, 0);
   });
 
   it('are sent one by one to a holder of an earlier release', async (t) => {
     const { store, answer } = holderOf(t);
     const { methods, copy } = ownerOf(async (asked) => (asked.method === 'POST' ? bare(404) : answer(asked)));
     assert.deepEqual([...(await copy(mailsOf(2))), ...(await copy(mailsOf(2)))], [204, 204, 204, 204]);
-    assert.deepEqual([methods, store.count], [['POST', 'PUT', 'PUT', 'PUT', 'PUT'], 4]);
+    assert.deepEqual(methods, ['POST', 'PUT', 'PUT', 'PUT', 'PUT']);
+    assert.equal(store.count, 4);
   });
 
   it('do not count as stored without their own result', async () => {
@@ -164,6 +167,7 @@ describe('a holder that receives a batch of copies', () => {
     const answered = answer(asked(body));
     await store.discard('a', [first]);
     body.end(Buffer.alloc(4));
-    assert.deepEqual([(await answered).headers[STATUSES_HEADER], store.count], ['400,204', 1]);
+    assert.equal((await answered).headers[STATUSES_HEADER], '400,204');
+    assert.equal(store.count, 1);
   });
 });

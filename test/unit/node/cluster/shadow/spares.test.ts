@@ -58,7 +58,8 @@ describe('the file of a discarded copy', () => {
   it('is not mistaken for a copy after a crash, and is removed', async () => {
     const crashed = new CopyStore(folder, 0);
     await crashed.discard('a', [(await put(crashed, 'first')).id]);
-    assert.deepEqual([new CopyStore(folder, 0).count, readdirSync(join(folder, 'a', '1'))], [0, []]);
+    assert.equal(new CopyStore(folder, 0).count, 0);
+    assert.deepEqual(readdirSync(join(folder, 'a', '1')), []);
     await crashed.close();
   });
 
@@ -92,6 +93,7 @@ describe('the file of a finished original', () => {
     assert.deepEqual(readdirSync(spoolSpare), []);
     await kept.stop();
     const spares = readdirSync(spoolSpare).map((name) => readFileSync(join(spoolSpare, name), 'utf8'));
-    assert.deepEqual([readdirSync(spoolRetained), spares], [['open.sgf'], ['done.sgf']]);
+    assert.deepEqual(readdirSync(spoolRetained), ['open.sgf']);
+    assert.deepEqual(spares, ['done.sgf']);
   });
 });

@@ -197,10 +197,14 @@ describe('a holder that timed out', () => {
         onDeposed: assert.fail,
       });
       const copy = (): Promise<unknown> => copies.copy(ID, 0, () => Buffer.alloc(0), 'prefer');
-      assert.deepEqual([await copy(), nowMs], [result, waitMs]);
-      assert.deepEqual([await copy(), nowMs, copies.canCopy()], [{ holder: null }, waitMs, false]);
+      assert.deepEqual(await copy(), result);
+      assert.deepEqual(nowMs, waitMs);
+      assert.deepEqual(await copy(), { holder: null });
+      assert.deepEqual(nowMs, waitMs);
+      assert.equal(copies.canCopy(), false);
       isSilent = false;
-      assert.deepEqual([copies.canCopy(), await copy()], [true, { holder: 'b' }]);
+      assert.equal(copies.canCopy(), true);
+      assert.deepEqual(await copy(), { holder: 'b' });
     });
 });
 

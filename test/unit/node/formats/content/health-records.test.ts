@@ -198,5 +198,7 @@ describe('icd-10', () => {
 it('keeps a rule with these detectors from older gateways', () => {
   const schema = (detector: Detector): number =>
     conditionSchemaVersion({ content: { detectors: [detector], unreadable: 'match' } });
-  assert.deepEqual([schema('nl-bsn'), schema('icd-10'), schema('health-record')], [7, 8, 8]);
+  assert.equal(schema('nl-bsn'), 7);
+  assert.equal(schema('icd-10'), 8);
+  assert.equal(schema('health-record'), 8);
 });

@@ -136,10 +136,9 @@ describe("an application's key store", () => {
   ] as const) {
     it(`is identified, with advice on what to do: ${name}`, () => {
       const [part, ...more] = partsOf(octets);
-      assert.deepEqual(
-        [part?.kind, part?.kind === 'unreadable' && part.name, more],
-        ['unreadable', name, []],
-      );
+      assert.equal(part?.kind, 'unreadable');
+      assert.deepEqual(part?.kind === 'unreadable' && part.name, name);
+      assert.deepEqual(more, []);
       assert.match(part?.kind === 'unreadable' ? part.reason : '', reason);
     });
   }

@@ -47,7 +47,8 @@ describe('HTML', () => {
     const deep = `<html>${'<table><tr><td>a<td>b '.repeat(3_000)}`;
     for (const html of [wide, deep]) {
       const { text, causes } = await read(html);
-      assert.deepEqual([causes, text.match(/[ab]/g)?.length], [[], 6_000]);
+      assert.deepEqual(causes, []);
+      assert.equal(text.match(/[ab]/g)?.length, 6_000);
       assert.ok(text.length < 10 * html.length);
     }
   });

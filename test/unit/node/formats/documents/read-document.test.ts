@@ -49,7 +49,8 @@ describe('text', () => {
 
   it('stops at the limit, and says so', async () => {
     const { text, causes } = await read('x'.repeat(20), { characters: 10 });
-    assert.deepEqual([text, causes], ['xxxxxxxxxx\n', ['too-large']]);
+    assert.equal(text, 'xxxxxxxxxx\n');
+    assert.deepEqual(causes, ['too-large']);
   });
 
   it('is not binary data that begins with half a byte-order mark', async () => {
@@ -154,7 +155,8 @@ describe('objects and Outlook messages', () => {
         }),
       ),
     );
-    assert.deepEqual([type, causes], ['application/vnd.ms-outlook', []]);
+    assert.equal(type, 'application/vnd.ms-outlook');
+    assert.deepEqual(causes, []);
     for (const phrase of ['the subject', 'the body', 'attached text', 'weitergeleitet für'])
       assert.ok(text.includes(phrase), phrase);
   });

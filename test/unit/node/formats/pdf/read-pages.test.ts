@@ -37,7 +37,8 @@ describe('a PDF from Chromium', () => {
     const read = readPages(pdf(OBJECTS), 10)!;
     assert.deepEqual(importedPagesSchema.parse(read), read, 'it passes the socket');
     const [page] = read.pages;
-    assert.deepEqual([page?.width, page?.height], [200, 300]);
+    assert.equal(page?.width, 200);
+    assert.equal(page?.height, 300);
     assert.equal(Buffer.from(page!.content).toString().trim(), CONTENT);
     assert.deepEqual(read.structure, [
       { tag: 'Document', alt: null, kids: [{ tag: 'Figure', alt: 'é', kids: [{ page: 0, mark: 0 }] }] },

@@ -43,12 +43,14 @@ for (const language of LANGUAGES) {
       recipients,
     });
     const summary = summaryOf(language, 'acknowledge', content);
-    assert.deepEqual([summary.kind, summary.passwords], ['password', passwords]);
+    assert.equal(summary.kind, 'password');
+    assert.deepEqual(summary.passwords, passwords);
   });
 
   it(`finds the code in ${language}`, () => {
     const content = codeNotice(language, { site: 'message', code: '12345678', minutes: 10 });
     const { kind, code } = summaryOf(language, 'signInCode', content);
-    assert.deepEqual([kind, code], ['code', '1234 5678']);
+    assert.equal(kind, 'code');
+    assert.equal(code, '1234 5678');
   });
 }

@@ -42,7 +42,8 @@ describe('the authentication check of an incoming message', () => {
     assert.match(results, /^gateway\.example\.org;\r\n\t/);
     assert.equal(chain, 'none');
     const good = await checkMessageAuthentication(received(MAIL, '8.8.4.4'), HOST, dns(REJECTS));
-    assert.deepEqual([good.words.spf, good.words.dmarc], ['pass', 'pass']);
+    assert.equal(good.words.spf, 'pass');
+    assert.equal(good.words.dmarc, 'pass');
   });
 
   for (const [from, expected] of [
@@ -92,7 +93,8 @@ describe('the authentication check of an incoming message', () => {
       HOST,
       dns(REJECTS),
     );
-    assert.deepEqual([words.spf, words.dmarc], ['none', 'none']);
+    assert.equal(words.spf, 'none');
+    assert.equal(words.dmarc, 'none');
     assert.doesNotMatch(results, /fail/);
   });
 
@@ -102,7 +104,8 @@ describe('the authentication check of an incoming message', () => {
     };
     const signed = `DKIM-Signature: v=1; a=rsa-sha256; d=partner.example; s=s; h=from; bh=eA==; b=eA==\r\n${MAIL}`;
     const { words, chain } = await checkMessageAuthentication(received(signed, '8.8.8.8'), HOST, silent);
-    assert.deepEqual([words.spf, words.dmarc], ['temperror', 'temperror']);
+    assert.equal(words.spf, 'temperror');
+    assert.equal(words.dmarc, 'temperror');
     assert.equal(chain, null);
   });
 

@@ -366,7 +366,8 @@ describe('a journal report', () => {
           { sender, text },
           { to, marks, hasVerifiedTls: true },
         );
-        assert.deepEqual([method, sent], ['tls', original]);
+        assert.equal(method, 'tls');
+        assert.deepEqual(sent, original);
         assert.equal((await send(ruleSet, { sender, text }, { to, marks })).method, 'hold');
       }
   });
@@ -378,7 +379,8 @@ describe('a journal report', () => {
       to: archive,
       marks: CONVERSATION_MARK.portal,
     });
-    assert.deepEqual([method, sent], [null, original]);
+    assert.equal(method, null);
+    assert.deepEqual(sent, original);
     assert.equal((await send(lenient, report, { to: 'other@archive.example' })).method, 'webmail');
   });
 });

@@ -33,7 +33,9 @@ async function isTaken(file: Uint8Array | string): Promise<boolean> {
 }
 
 it('a file with only a certificate is detached, as DER or PEM', async () => {
-  assert.deepEqual([await isTaken(der), await isTaken(pem), await isTaken(pem + pem)], [true, true, true]);
+  assert.equal(await isTaken(der), true);
+  assert.equal(await isTaken(pem), true);
+  assert.equal(await isTaken(pem + pem), true);
 });
 
 it('a file with additional text or trailing data stays attached', async () => {

@@ -26,7 +26,8 @@ it('applies to everyone if the rule would have hidden it from any recipient', as
 
 it('applies only to the recipients of a rule for certain recipients', async () => {
   const hidden = await describeFor({ when: { recipient: '*@partner.example' } });
-  assert.deepEqual([hidden?.reach, hidden?.recipients], ['recipients', [BOB]]);
+  assert.equal(hidden?.reach, 'recipients');
+  assert.deepEqual(hidden?.recipients, [BOB]);
 });
 
 it('does not count if the rule would also have sent it unencrypted', async () => {

@@ -24,7 +24,8 @@ describe('what remains to be sent of a message', () => {
     const proved = { header: { queueId: 'note', proof: { mailbox: {} } } } as OutgoingCopy;
     const hasProof = (...left: string[]): boolean =>
       'proof' in unsentCopies([copy('one', [proved])], new Set(left))[0]!.header;
-    assert.deepEqual([hasProof('one'), hasProof('one', 'one.f1.0')], [true, false]);
+    assert.equal(hasProof('one'), true);
+    assert.equal(hasProof('one', 'one.f1.0'), false);
   });
   it('is never a second notification', () => {
     assert.deepEqual(idsOf('one', 'told'), ['two', 'notice']);

@@ -54,7 +54,8 @@ it('queues exactly what has not left', () => {
 
 it('respects what an operator has done to the invitation', () => {
   const { entries, toBounce } = remaining([firstId, secondId], [PATIENT]);
-  assert.deepEqual([entries[0]!.header.onHold, toBounce], [true, [invitationId]]);
+  assert.equal(entries[0]!.header.onHold, true);
+  assert.deepEqual(toBounce, [invitationId]);
   assert.equal(unsent([firstId, secondId, onHoldMarker([PATIENT])])[0]!.header.onHold, true);
 });
 

@@ -88,7 +88,8 @@ describe('a queued message', () => {
   it('is not examined while its destination is backed off, and is due afterwards', () => {
     const { place, due, looksFrom } = queueOf(many({ unreachable: 'there' }));
     place.suspendedUntilMs = NOW + 30_000;
-    assert.deepEqual([due(0), looksFrom(TICK)], [[], 0]);
+    assert.deepEqual(due(0), []);
+    assert.equal(looksFrom(TICK), 0);
     place.suspendedUntilMs = 0;
     assert.equal(due(30_000).length, 200);
   });
@@ -97,7 +98,9 @@ describe('a queued message', () => {
     const ending = { unreachable: 'there', deadlineMs: NOW + 20_000 };
     const { place, due, looksFrom } = queueOf({ ...many({ unreachable: 'there' }), ending });
     place.isFull = true;
-    assert.deepEqual([due(0), looksFrom(TICK), due(20_000)], [[], 0, ['ending']]);
+    assert.deepEqual(due(0), []);
+    assert.equal(looksFrom(TICK), 0);
+    assert.deepEqual(due(20_000), ['ending']);
     place.isFull = false;
     assert.deepEqual(due(21_000), ['ending', ...Object.keys(many({}))]);
   });

@@ -103,7 +103,8 @@ describe('the delay of a message for a mailbox', () => {
 
   it('is reported to operators once another server has it, also after a restart, until the message is obsolete', () => {
     const taken = asRedundantCopy(headerFor('one'), null, (id) => id === 'mail.two');
-    assert.deepEqual([taken.kind, taken.expiresAtMs], ['copy', END_MS]);
+    assert.equal(taken.kind, 'copy');
+    assert.deepEqual(taken.expiresAtMs, END_MS);
     assert.equal(asRedundantCopy(headerFor('one'), { expiresAtMs: END_MS }, () => false).kind, 'copy');
   });
 });

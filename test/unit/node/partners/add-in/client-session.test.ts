@@ -112,7 +112,9 @@ describe('the Encrypt button', () => {
     gateway.intercept = refuseConnection;
     assert.equal((await session.setEncrypt(true)).encrypt, true);
     const view = await session.refresh({ force: true });
-    assert.deepEqual([view.hasButton, view.encrypt, client.header], [true, true, 'yes']);
+    assert.equal(view.hasButton, true);
+    assert.equal(view.encrypt, true);
+    assert.equal(client.header, 'yes');
     await session.setEncrypt(false);
     assert.equal(client.header, null);
   });
@@ -170,7 +172,9 @@ describe('the preview', () => {
     for (const writeHeader of [() => Promise.reject(new Error('refused')), async () => {}]) {
       adapter.writeHeader = writeHeader;
       const view = await session.refresh();
-      assert.deepEqual([view.phase, locks(view), locks(await session.peek())], ['header-failed', [], []]);
+      assert.equal(view.phase, 'header-failed');
+      assert.deepEqual(locks(view), []);
+      assert.deepEqual(locks(await session.peek()), []);
       assert.equal((await session.setEncrypt(true)).encrypt, false);
     }
   });
@@ -226,7 +230,9 @@ describe('the preview', () => {
       gateway.intercept = intercept;
       draft.subject = 'Changed';
       const { result: view } = await timed<Record<string, unknown>>(session.refresh());
-      assert.deepEqual([view.phase, view.recipients, view.hasEarlierLocks], [phase, [], true]);
+      assert.deepEqual(view.phase, phase);
+      assert.deepEqual(view.recipients, []);
+      assert.equal(view.hasEarlierLocks, true);
       assert.deepEqual((await timed(session.checkSend())).result, []);
       assert.equal(client.header, `previewed; except=${TOM}`);
     });

@@ -121,7 +121,8 @@ describe('the Encrypt button in Outlook', () => {
     const { draft, click, change, send, header, bar } = composeSignedIn(KEYED);
     Object.assign(draft, { composeType: 'forward', itemClass: 'IPM.Schedule.Meeting.Request' });
     await change();
-    assert.deepEqual([bar(), await send()], ['', ALLOW]);
+    assert.equal(bar(), '');
+    assert.deepEqual(await send(), ALLOW);
     await click();
     assert.match(bar(), /^Outlook cannot mark an invitation/);
     assert.equal(header(), undefined);
@@ -238,7 +239,9 @@ describe('the preview in Outlook’s events', () => {
       draft.from = from;
       await change();
       assert.deepEqual(await send(), ALLOW);
-      assert.deepEqual([gateway.requests, draft.bars, draft.headers], [[], {}, {}]);
+      assert.deepEqual(gateway.requests, []);
+      assert.deepEqual(draft.bars, {});
+      assert.deepEqual(draft.headers, {});
     }
   });
 
@@ -391,7 +394,8 @@ describe('a draft that is reopened in another Outlook', () => {
     await click();
     await click();
     reopen(draft);
-    assert.deepEqual([await send(), header()], [ALLOW, undefined]);
+    assert.deepEqual(await send(), ALLOW);
+    assert.equal(header(), undefined);
   });
 
   it('restores its locks without the gateway, and names nobody who was moved to Bcc', async () => {
@@ -402,9 +406,11 @@ describe('a draft that is reopened in another Outlook', () => {
     reopen(draft);
     draft.bcc.push(draft.to.pop()!);
     gateway.state = 'down';
-    assert.deepEqual([await send(), header()], [ALLOW, `previewed; except=${PLAIN}`]);
+    assert.deepEqual(await send(), ALLOW);
+    assert.equal(header(), `previewed; except=${PLAIN}`);
     draft.bcc.push(draft.to.pop()!);
-    assert.deepEqual([await send(), header()], [ALLOW, 'previewed']);
+    assert.deepEqual(await send(), ALLOW);
+    assert.equal(header(), 'previewed');
     assert.doesNotMatch(JSON.stringify(draft.customProperties), /@/);
   });
 
@@ -472,10 +478,12 @@ describe('a draft that is reopened in another Outlook', () => {
     await click();
     reopen(draft);
     draft.composeType = 'forward';
-    assert.deepEqual([await send(), header()], [ALLOW, undefined]);
+    assert.deepEqual(await send(), ALLOW);
+    assert.equal(header(), undefined);
     await click();
     reopen(draft);
-    assert.deepEqual([await send(), header()], [ALLOW, 'yes']);
+    assert.deepEqual(await send(), ALLOW);
+    assert.equal(header(), 'yes');
   });
 });
 

@@ -34,10 +34,9 @@ function servedAt(url: string): Buffer {
 
 function assertIconSize(url: string, pixels: number): void {
   const png = servedAt(url);
-  assert.deepEqual(
-    [png.toString('latin1', 1, 4), png.readUInt32BE(16), png.readUInt32BE(20)],
-    ['PNG', pixels, pixels],
-  );
+  assert.equal(png.toString('latin1', 1, 4), 'PNG');
+  assert.deepEqual(png.readUInt32BE(16), pixels);
+  assert.deepEqual(png.readUInt32BE(20), pixels);
 }
 
 describe('Outlook’s manifest', () => {

@@ -33,7 +33,8 @@ describe('the sending limits', () => {
 
   it('count a retry once, and variants of an address together', () => {
     const send = quota({ messagesPerHour: 1 });
-    assert.deepEqual([send({ id: 'a' }), send({ id: 'a' })], [null, null]);
+    assert.equal(send({ id: 'a' }), null);
+    assert.equal(send({ id: 'a' }), null);
     assert.equal(send({ id: 'a', sizeBytes: 2 })?.limit, 'messages');
     assert.equal(send({ sender: 'M.ia+2@client.example' })?.limit, 'messages');
     assert.equal(send({ sender: 'leo@client.example' }), null);

@@ -131,7 +131,10 @@ describe('a logo on screen', () => {
 
   it('is scaled down in proportion, on white', () => {
     const { width, height, colourAt } = shown(largeLogo());
-    assert.deepEqual([width, height, colourAt(0.2, 0.5), colourAt(0.8, 0.5)], [528, 132, 'dark', 'white']);
+    assert.equal(width, 528);
+    assert.equal(height, 132);
+    assert.equal(colourAt(0.2, 0.5), 'dark');
+    assert.equal(colourAt(0.8, 0.5), 'white');
   });
 
   it('is turned as its Exif orientation says', () => {
@@ -143,7 +146,10 @@ describe('a logo on screen', () => {
     const exif = Buffer.from('ffe1001e4578696600004d4d002a000000080001011200030000000100060000', 'hex');
     const base64 = Buffer.concat([jpeg.subarray(0, 2), exif, jpeg.subarray(2)]).toString('base64');
     const { width, height, colourAt } = shown({ type: 'image/jpeg', base64 });
-    assert.deepEqual([width, height, colourAt(0.5, 0.2), colourAt(0.5, 0.8)], [66, 132, 'dark', 'white']);
+    assert.equal(width, 66);
+    assert.equal(height, 132);
+    assert.equal(colourAt(0.5, 0.2), 'dark');
+    assert.equal(colourAt(0.5, 0.8), 'white');
   });
 
   it('is unchanged if it is small, and left out if it is large and damaged', () => {

@@ -64,18 +64,18 @@ describe('the recipients available to an external user', () => {
   it("are, for reply all, the organisation's other recipients", () => {
     assert.deepEqual(internalCoRecipients(header, own), ['bob@example.org', 'Dora@law.example']);
     const form = createInitialForm('all', 'm.1', header, own);
-    assert.deepEqual([form.to, form.cc], [['alice@example.org'], ['bob@example.org', 'Dora@law.example']]);
-    assert.deepEqual(
-      [createInitialForm('answer', 'm.1', header, own).cc, form.subject],
-      [[], 'Re: The contract'],
-    );
+    assert.deepEqual(form.to, ['alice@example.org']);
+    assert.deepEqual(form.cc, ['bob@example.org', 'Dora@law.example']);
+    assert.deepEqual(createInitialForm('answer', 'm.1', header, own).cc, []);
+    assert.equal(form.subject, 'Re: The contract');
     assert.deepEqual(createInitialForm('forward', 'm.1', header, own).to, []);
   });
 
   it('are those in Reply-To, if they belong to the organisation', () => {
     const office = ['Bob@example.org', 'eve@elsewhere.example'];
     const all = createInitialForm('all', 'm.1', header, own, office);
-    assert.deepEqual([all.to, all.cc], [['Bob@example.org'], ['Dora@law.example']]);
+    assert.deepEqual(all.to, ['Bob@example.org']);
+    assert.deepEqual(all.cc, ['Dora@law.example']);
     assert.deepEqual(createInitialForm('answer', 'm.1', header, own, office.slice(1)).to, [
       'alice@example.org',
     ]);
@@ -108,7 +108,8 @@ describe('the recipients available to an external user', () => {
       ['message', 'Grüße'],
     ]);
     const form = readForm(fields) ?? assert.fail();
-    assert.deepEqual([form.to, form.cc], [['a@example.org', 'b@example.org'], []]);
+    assert.deepEqual(form.to, ['a@example.org', 'b@example.org']);
+    assert.deepEqual(form.cc, []);
     assert.deepEqual(readDraft(serialiseDraft(form)), form);
     assert.equal(readForm(new URLSearchParams({ about: '../../etc/passwd' })), null);
   });
@@ -257,7 +258,8 @@ describe('a message sealed by a session', () => {
     const refused = await calls.send({ id: id.replace('S2', 'S4'), upload: uploaded('x') });
     assert.equal(refused?.limit, 'messages');
     assert.equal(await calls.send({ id, upload: uploaded('x') }), null);
-    assert.deepEqual([outbox.list(), readdirSync(join(root, 'store', 'incoming'))], [[], []]);
+    assert.deepEqual(outbox.list(), []);
+    assert.deepEqual(readdirSync(join(root, 'store', 'incoming')), []);
   });
 
   it('is neither sent nor saved as a new draft while the mailbox is full', async () => {

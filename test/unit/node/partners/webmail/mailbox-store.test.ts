@@ -53,7 +53,8 @@ describe('a message in the store', () => {
     store = await place.open();
     assert.deepEqual(await names(), ['m.1']);
     assert.equal(await textOf('m.1'), 'sealed');
-    assert.deepEqual([store.id, store.lastChangeNumber], [id, lastChangeNumber]);
+    assert.deepEqual(store.id, id);
+    assert.deepEqual(store.lastChangeNumber, lastChangeNumber);
     assert.deepEqual(store.counts, { mailboxes: 1, items: 1, itemsBytes: 6 });
   });
 
@@ -182,7 +183,8 @@ it("an expired message's metadata leaves the disk, and another server does not b
   await purgeMetadata(store, 2 * DAY_MS);
   await store.mergeItem(MAILBOX, replica);
   await store.close();
-  assert.deepEqual([isOnDisk(expired), isOnDisk(current)], [false, true]);
+  assert.equal(isOnDisk(expired), false);
+  assert.equal(isOnDisk(current), true);
   store = await place.open();
   assert.deepEqual(await names(), ['m.2']);
 });

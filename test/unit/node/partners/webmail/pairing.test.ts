@@ -37,7 +37,8 @@ it('a token works once, and expires after a day', () => {
 it('a new token works without a restart, and invalidates the previous certificate', () => {
   pairing.pair('old', secretOf(), 'us');
   assert.equal(pairing.pair('new', secretOf(), 'us'), 'paired');
-  assert.deepEqual([pairing.isKnown('old'), pairing.isKnown('new')], [false, true]);
+  assert.equal(pairing.isKnown('old'), false);
+  assert.equal(pairing.isKnown('new'), true);
   assert.ok(openPairing(folder, () => nowMs).isKnown('new'));
 });
 

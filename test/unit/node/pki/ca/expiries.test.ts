@@ -45,24 +45,17 @@ describe('the list of upcoming expiries', () => {
     const renews = (what: ExpiryRow['what'], days: number, more = {}, byAcme = false): boolean =>
       isAutoRenewed({ what, id: null, name: '', endsAtMs: NOW + days * DAY, ...more }, NOW, byAcme);
     const ordered = { beginsAtMs: NOW - 60 * DAY };
-    assert.deepEqual([renews('own-list', 5), renews('own-list', 1)], [true, false]);
-    assert.deepEqual([renews('own-certificate', 40), renews('own-certificate', 9)], [true, false]);
-    assert.deepEqual(
-      [renews('own-openpgp', 40), renews('own-openpgp', 40, { isImported: true })],
-      [true, false],
-    );
-    assert.deepEqual(
-      [renews('own-imported-certificate', 40, ordered), renews('own-imported-certificate', 40)],
-      [true, false],
-    );
-    assert.deepEqual(
-      [
-        renews('server-file', 40, ordered, true),
-        renews('server-file', 40, ordered),
-        renews('server-file', 3, ordered, true),
-      ],
-      [true, false, false],
-    );
+    assert.equal(renews('own-list', 5), true);
+    assert.equal(renews('own-list', 1), false);
+    assert.equal(renews('own-certificate', 40), true);
+    assert.equal(renews('own-certificate', 9), false);
+    assert.equal(renews('own-openpgp', 40), true);
+    assert.equal(renews('own-openpgp', 40, { isImported: true }), false);
+    assert.equal(renews('own-imported-certificate', 40, ordered), true);
+    assert.equal(renews('own-imported-certificate', 40), false);
+    assert.equal(renews('server-file', 40, ordered, true), true);
+    assert.equal(renews('server-file', 40, ordered), false);
+    assert.equal(renews('server-file', 3, ordered, true), false);
     assert.equal(renews('partner-certificate', 80), false);
   });
 
@@ -72,8 +65,11 @@ describe('the list of upcoming expiries', () => {
       const row = { what: 'server-file', id: null, name: 'web', endsAtMs } as const;
       return summarizeExpiring([{ ...row, beginsAtMs: endsAtMs - lifetime * DAY }], NOW) !== null;
     };
-    assert.deepEqual([warns(6, 6), warns(6, 1.9), warns(6, 0.9)], [false, false, true]);
-    assert.deepEqual([warns(398, 15), warns(398, 13)], [false, true]);
+    assert.equal(warns(6, 6), false);
+    assert.equal(warns(6, 1.9), false);
+    assert.equal(warns(6, 0.9), true);
+    assert.equal(warns(398, 15), false);
+    assert.equal(warns(398, 13), true);
   });
 
   it('needs an operator for an imported OpenPGP key, unless it is revoked', (t) => {

@@ -243,9 +243,13 @@ it('a closed port is a failure while web servers that used to respond refuse too
   const lookUp = async (name: string) => (await restart().query('Server', `jo@${name}.example`, 1000)).kind;
   for (const name of ['first', 'second']) await lookUp(name);
   stage.answer = async () => REFUSED;
-  assert.deepEqual([await lookUp('third'), await alerts()], ['unavailable', 1]);
+  assert.equal(await lookUp('third'), 'unavailable');
+  assert.equal(await alerts(), 1);
   stage.answer = async () => (stage.url.includes('no-web') ? REFUSED : nothing);
-  for (let n = 0; n < 12; n++) assert.deepEqual([await lookUp(`no-web${n}`), await alerts()], ['success', 0]);
+  for (let n = 0; n < 12; n++) {
+    assert.equal(await lookUp(`no-web${n}`), 'success');
+    assert.equal(await alerts(), 0);
+  }
 });
 
 describe('a closed port, on a gateway that has never reached a web server', () => {
@@ -346,9 +350,11 @@ describe('a key in use', () => {
     const [again] = await refresh(); // The first result was not recorded.
     again?.markRecorded();
     stage.nowMs += 19 * HOUR;
-    assert.deepEqual([await refresh(), stage.asked], [[], 2]);
+    assert.deepEqual(await refresh(), []);
+    assert.equal(stage.asked, 2);
     stage.nowMs += HOUR;
-    assert.deepEqual([await refresh(), stage.asked], [[], 3]);
+    assert.deepEqual(await refresh(), []);
+    assert.equal(stage.asked, 3);
     stage.nowMs += 20 * HOUR;
     stage.answer = async () => has('revoked key');
     assert.equal((await refresh()).length, 1);

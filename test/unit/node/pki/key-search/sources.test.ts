@@ -56,7 +56,8 @@ describe('a Web Key Directory', () => {
     const refused = { kind: 'failed', detail: 'refused', code: 'ECONNREFUSED' } as const;
     const own = await ask(wkd, { 'https://openpgpkey.': refused, 'https://': noName }, 'joe@example.org');
     const wildcard = await ask(wkd, { 'https://': refused }, 'joe@example.org');
-    assert.deepEqual([own.answer.kind, wildcard.answer.kind], ['unavailable', 'success']);
+    assert.equal(own.answer.kind, 'unavailable');
+    assert.equal(wildcard.answer.kind, 'success');
   });
 
   it('that does not exist is not a failure', async () => {

@@ -131,7 +131,9 @@ it('a slow download continues in the background, and is started once', async () 
   assert.deepEqual(lists.problems([ONE]), [`${ONE}: the download has not finished`]);
   download.resolve(served(octets));
   await new Promise(setImmediate);
-  assert.deepEqual([lists.getCached([ONE]).length, lists.problems([ONE]), requests], [1, [], 1]);
+  assert.equal(lists.getCached([ONE]).length, 1);
+  assert.deepEqual(lists.problems([ONE]), []);
+  assert.equal(requests, 1);
 });
 
 it('a rate-limited CRL server is queried again as Retry-After says', async () => {

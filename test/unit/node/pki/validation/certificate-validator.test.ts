@@ -121,10 +121,12 @@ it('a CA certificate that cannot be downloaded is a failed lookup, and a missing
   const signatureProblem = async () =>
     (await validator.validateSigner({ certificate: signer, extraCertificates: [], atMs: nowMs })).problem;
   const busy = await chosenAfter({ kind: 'failed', detail: 'status 503', status: 503 });
-  assert.deepEqual([busy.found, busy.failedLookup?.why], [null, 'http://ca.example/issuing.cer: status 503']);
+  assert.equal(busy.found, null);
+  assert.equal(busy.failedLookup?.why, 'http://ca.example/issuing.cer: status 503');
   assert.equal(await signatureProblem(), 'issuer-unavailable');
   const missing = await chosenAfter({ kind: 'failed', detail: 'status 404', status: 404 });
-  assert.deepEqual([missing.found, missing.failedLookup], [null, undefined]);
+  assert.equal(missing.found, null);
+  assert.equal(missing.failedLookup, undefined);
   assert.equal(await signatureProblem(), 'not-trusted');
   assert.ok((await chosenAfter({ kind: 'ok', bytes: below.certificate.der, mediaType: '' })).found);
 });

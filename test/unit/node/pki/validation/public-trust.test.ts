@@ -170,9 +170,12 @@ describe('a public root', () => {
       const facts = toCertificateDetails(certificate, null);
       return isTrustedCa(models, { status: 'known', trust: 'by-path', origin: 'operator', facts });
     };
-    assert.deepEqual([top, issuing, other].map(isTrusted), [true, true, false]);
+    assert.equal(isTrusted(top), true);
+    assert.equal(isTrusted(issuing), true);
+    assert.equal(isTrusted(other), false);
     run(distrust);
-    assert.deepEqual([top, issuing].map(isTrusted), [false, false]);
+    assert.equal(isTrusted(top), false);
+    assert.equal(isTrusted(issuing), false);
   });
 });
 

@@ -63,7 +63,9 @@ describe('the list of CAs awaiting a trust decision', () => {
       for (const signer of ['ann', 'bob', 'ann']) mailOf(watch, signer, certificate('a'));
     };
     const [first, ...others] = seenAfter(mails, mails);
-    assert.deepEqual([first?.mails, first?.addresses, others], [6, ['ann@x.example', 'bob@x.example'], []]);
+    assert.equal(first?.mails, 6);
+    assert.deepEqual(first?.addresses, ['ann@x.example', 'bob@x.example']);
+    assert.deepEqual(others, []);
   });
 
   it('keeps the CAs that partners use while an attacker creates a new CA for each message', () => {

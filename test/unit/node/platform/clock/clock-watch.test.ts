@@ -23,7 +23,8 @@ function stage(offsetsMs: number[] | null, comparedAtMs: number | null = null) {
 it('trusts a clock that is alone or agrees with the others', () => {
   for (const offsets of [null, [], [900, -30_000]]) {
     const { watch } = stage(offsets);
-    assert.deepEqual([watch.uncertainty(), watch.slackMs(START_MS)], [null, 0]);
+    assert.equal(watch.uncertainty(), null);
+    assert.equal(watch.slackMs(START_MS), 0);
   }
 });
 
@@ -42,7 +43,8 @@ it('doubts a clock for a while after it was set, and never counts the step towar
   assert.deepEqual(watch.uncertainty(), { earlierMs: 6 * DAY_MS, laterMs: 0 });
   pass(HOUR_MS);
   assert.equal(watch.uncertainty(), null);
-  assert.deepEqual([watch.slackMs(START_MS), watch.slackMs(time.wallMs)], [6 * DAY_MS, 0]);
+  assert.deepEqual(watch.slackMs(START_MS), 6 * DAY_MS);
+  assert.equal(watch.slackMs(time.wallMs), 0);
 });
 
 it('doubts the clock after a start until it has been compared, but not for ever', () => {

@@ -49,12 +49,14 @@ describe('numbers in sealgate.yaml', () => {
         'send: {lifetimeMs: 5d, retryAfterMs: [200ms, 1h 30m]}\nprotect: {workerMemoryMb: 1GB, tracesKeptDays: 2w}\n',
     );
     const { receive, send, protect } = settings;
-    assert.deepEqual(
-      [receive.sizeBytesMax, receive.idleTimeoutMs, receive.freeBytesMin],
-      [52_428_800, 300_000, 1_610_612_736],
-    );
-    assert.deepEqual([send.lifetimeMs, send.retryAfterMs], [432_000_000, [200, 5_400_000]]);
-    assert.deepEqual([protect.workerMemoryMb, protect.tracesKeptDays, settings.warnings], [1024, 14, []]);
+    assert.equal(receive.sizeBytesMax, 52_428_800);
+    assert.equal(receive.idleTimeoutMs, 300_000);
+    assert.equal(receive.freeBytesMin, 1_610_612_736);
+    assert.equal(send.lifetimeMs, 432_000_000);
+    assert.deepEqual(send.retryAfterMs, [200, 5_400_000]);
+    assert.equal(protect.workerMemoryMb, 1024);
+    assert.equal(protect.tracesKeptDays, 14);
+    assert.deepEqual(settings.warnings, []);
   });
 
   it('are rejected with a unit of the wrong kind, or with separators', () => {
@@ -66,7 +68,8 @@ describe('numbers in sealgate.yaml', () => {
     const { settings } = given(
       'receive:\n  sizeBytesMax: 50\n  recipientsMax: 1.000\n  idleTimeoutMs: 300.000\nsend:\n  lifetimeMs: 5\n',
     );
-    assert.deepEqual([settings.receive.sizeBytesMax, settings.receive.recipientsMax], [50, 1]);
+    assert.equal(settings.receive.sizeBytesMax, 50);
+    assert.equal(settings.receive.recipientsMax, 1);
     assert.deepEqual(
       settings.warnings?.map(({ place }) => place.split(':').at(-1)),
       ['2', '3', '4', '6'],
@@ -141,7 +144,8 @@ describe('changing sealgate.yaml', () => {
     assert.match(text(), /node: b/);
     assert.ok(restorePreviousSettings(settings));
     assert.equal(text(), WRITTEN);
-    assert.deepEqual([statSync(file).mode & 0o777, lstatSync(link).isSymbolicLink()], [0o640, true]);
+    assert.equal(statSync(file).mode & 0o777, 0o640);
+    assert.equal(lstatSync(link).isSymbolicLink(), true);
   });
 
   it('does not overwrite a concurrent change', () => {
@@ -158,6 +162,8 @@ describe('changing sealgate.yaml', () => {
     const before = loadSettings(undefined, join(root, 'elsewhere'));
     writeSettings(draftSettings(before, [entry('hostname', 'gw.example.org')]));
     const { tryOut, data, hostname } = loadSettings(undefined, undefined);
-    assert.deepEqual([tryOut, data, hostname], [true, before.data, 'gw.example.org']);
+    assert.equal(tryOut, true);
+    assert.deepEqual(data, before.data);
+    assert.equal(hostname, 'gw.example.org');
   });
 });

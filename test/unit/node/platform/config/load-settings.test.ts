@@ -57,7 +57,8 @@ describe('sealgate.yaml', () => {
     const { file: _, ...withoutFile } = load('tryOut: true\n');
     assert.equal(withoutFile.webmail, undefined);
     const webmail = separateServerSettings(withoutFile);
-    assert.deepEqual([webmail?.address, webmail?.linkAddress], ['127.0.0.1', '127.0.0.1']);
+    assert.equal(webmail?.address, '127.0.0.1');
+    assert.equal(webmail?.linkAddress, '127.0.0.1');
   });
 
   it('names the line of an unknown key', () => {
@@ -264,15 +265,18 @@ cluster:
 `);
     const beside = (name: string): string => join(folder, name);
     const { receive, web, portal, send, cluster } = settings;
-    assert.deepEqual([receive.tlsCertificate, receive.tlsKey], [beside('a.pem'), beside('sub/a.key')]);
-    assert.deepEqual([web.tlsCertificate, web.tlsKey], [beside('b.pem'), '/etc/b.key']);
-    assert.deepEqual([portal?.tlsCertificate, portal?.tlsKey], [beside('c.pem'), beside('c.key')]);
-    assert.deepEqual(
-      [send.tlsCaFile, send.routes[0]?.passwordFile],
-      [beside('ca.pem'), beside('relay.password')],
-    );
+    assert.deepEqual(receive.tlsCertificate, beside('a.pem'));
+    assert.deepEqual(receive.tlsKey, beside('sub/a.key'));
+    assert.deepEqual(web.tlsCertificate, beside('b.pem'));
+    assert.equal(web.tlsKey, '/etc/b.key');
+    assert.deepEqual(portal?.tlsCertificate, beside('c.pem'));
+    assert.deepEqual(portal?.tlsKey, beside('c.key'));
+    assert.deepEqual(send.tlsCaFile, beside('ca.pem'));
+    assert.deepEqual(send.routes[0]?.passwordFile, beside('relay.password'));
     const { ca, clientCertificate, key } = cluster.external!;
-    assert.deepEqual([ca, clientCertificate, key], [beside('e.pem'), beside('f.pem'), beside('f.key')]);
+    assert.deepEqual(ca, beside('e.pem'));
+    assert.deepEqual(clientCertificate, beside('f.pem'));
+    assert.deepEqual(key, beside('f.key'));
     assert.equal(settings.render?.program, beside('chromium/chrome'));
     assert.equal(cluster.etcd.binary, 'etcd'); // A bare name is looked up in the search path.
   });

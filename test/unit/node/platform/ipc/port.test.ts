@@ -169,7 +169,8 @@ describe('handlers', () => {
 
   it('can be overridden one by one', async () => {
     const call = withOverrides<Greeter>(callHandlers<Greeter>(greeter), { count: () => 2 });
-    assert.deepEqual([await call('count', null), await call('greet', { name: 'Ada' })], [2, 'Hello, Ada']);
+    assert.equal(await call('count', null), 2);
+    assert.equal(await call('greet', { name: 'Ada' }), 'Hello, Ada');
   });
 
   it('that throw make the call reject', async () => {

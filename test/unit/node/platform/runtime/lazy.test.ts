@@ -11,7 +11,9 @@ describe('a lazily loaded function', () => {
       return (a: number, b: number) => a + b;
     });
     assert.equal(loads, 0);
-    assert.deepEqual([await sum(1, 2), await sum(3, 4), loads], [3, 7, 1]);
+    assert.equal(await sum(1, 2), 3);
+    assert.equal(await sum(3, 4), 7);
+    assert.equal(loads, 1);
   });
 
   it('defers a message while its code is unavailable, and works once that is back', async () => {

@@ -42,10 +42,9 @@ describe('a background job', () => {
     let stopped = false;
     const stopping = scheduler.stop().then(() => (stopped = true));
     await settle();
-    assert.deepEqual(
-      [run.mock.callCount(), run.mock.calls[0]?.arguments[0].aborted, stopped],
-      [1, true, false],
-    );
+    assert.equal(run.mock.callCount(), 1);
+    assert.equal(run.mock.calls[0]?.arguments[0].aborted, true);
+    assert.equal(stopped, false);
     work.resolve();
     await stopping;
   });

@@ -40,10 +40,11 @@ describe('a command', () => {
     assert.equal(done.kind === 'done' && done.version, 1);
     assert.equal(done.kind === 'done' && done.state.status, 'active');
     const [event] = await ledger.readStream('mail-domain/a.example');
-    assert.deepEqual(
-      [event!.kind, event!.actor, event!.reason, event!.atMs, event!.schema],
-      ['MailDomainAdded', 'operator/ada', 'because', 5, 1],
-    );
+    assert.equal(event!.kind, 'MailDomainAdded');
+    assert.equal(event!.actor, 'operator/ada');
+    assert.equal(event!.reason, 'because');
+    assert.equal(event!.atMs, 5);
+    assert.equal(event!.schema, 1);
   });
   it('records nothing if it is rejected, and returns the rejection as a value', async () => {
     assert.deepEqual(await run('a.example', add('a.example'), 'r2'), {

@@ -247,7 +247,8 @@ it('does not repeat what a gateway sent just before it was lost', async (t) => {
   a.down('crash');
   Object.assign(world, { members: ['b'], isChannelUp: true });
   await pass(60);
-  assert.deepEqual([sent, b.history().includes('process-crashed a web')], [[], true]);
+  assert.deepEqual(sent, []);
+  assert.equal(b.history().includes('process-crashed a web'), true);
 });
 
 it('sends what a lost gateway could not send, and the recovery', async (t) => {

@@ -349,7 +349,8 @@ describe('the merge', () => {
     assert.equal(listRequests().length, 1, 'the approvals were used');
     await requireApprovals([]);
     assert.ok(countOf(failed.pending, 'private-key') > 0 && failed.problems.length > 0);
-    assert.deepEqual([countOf(failed.merged, 'private-key'), countOf(failed.merged, 'erasure')], [0, 2]);
+    assert.equal(countOf(failed.merged, 'private-key'), 0);
+    assert.equal(countOf(failed.merged, 'erasure'), 2);
     renameSync(`${keys}.away`, keys);
     const { pending, conflicts, problems } = await merge();
     assert.deepEqual(
@@ -374,11 +375,11 @@ describe('the merge', () => {
     await followUp.job.run(new AbortController().signal);
     const waiting = queue.listQuarantined().map(({ holdId }) => holdId);
     const isWaiting = (name: string): boolean => waiting.includes(holdIdOf(name));
-    assert.deepEqual(['deleted', 'erased sender', 'released'].map(isWaiting), [false, false, true]);
-    assert.deepEqual(
-      ['bounced', 'released'].map((name) => isBeingReleased(current.deps.layout, holdIdOf(name))),
-      [true, false],
-    );
+    assert.equal(isWaiting('deleted'), false);
+    assert.equal(isWaiting('erased sender'), false);
+    assert.equal(isWaiting('released'), true);
+    assert.equal(isBeingReleased(current.deps.layout, holdIdOf('bounced')), true);
+    assert.equal(isBeingReleased(current.deps.layout, holdIdOf('released')), false);
     assert.deepEqual(
       followUp.alerts().map(({ code, facts }) => [code, facts.gateway, facts.ids]),
       [['removed-but-delivered', id, made.delivered]],
@@ -440,7 +441,8 @@ describe('the merge', () => {
 
   it('sends nothing new to a webmail account whose password it reset', () => {
     const accounts = current.models.webmail.listAccounts(client('reset'));
-    assert.deepEqual([accounts[0]?.password, currentAccount(accounts).status], [2, 'absent']);
+    assert.equal(accounts[0]?.password, 2);
+    assert.equal(currentAccount(accounts).status, 'absent');
   });
 
   it('keeps certificates revocable, also those of a CA that only the old side had', async () => {
@@ -497,7 +499,8 @@ describe('the merge', () => {
     });
     assert.equal(password, made['webmail only-there']);
     const accounts = current.models.webmail.listAccounts(address);
-    assert.deepEqual([accounts[0]?.status, currentAccount(accounts).status], ['open', 'absent']);
+    assert.equal(accounts[0]?.status, 'open');
+    assert.equal(currentAccount(accounts).status, 'absent');
   });
 });
 

@@ -47,7 +47,8 @@ it('removes sample users, keys and CAs, and keeps what an operator added or real
   const kept = () => ['ann@acme.example', 'own@example.org'].map(keysOf);
   const before = kept();
   assert.ok(before.flat().every(({ length }) => length > 0));
-  assert.deepEqual([findSampleUsers(models), findSamplePartners(models)], [[DEMO_USER], [DEMO_PARTNER_PGP]]);
+  assert.deepEqual(findSampleUsers(models), [DEMO_USER]);
+  assert.deepEqual(findSamplePartners(models), [DEMO_PARTNER_PGP]);
 
   await removeSampleData(parts, findSampleUsers(models), by('olga'));
 

@@ -158,7 +158,8 @@ describe('a token', () => {
       };
       return (await fetch(`${serverA.url}/metrics`, { headers })).status;
     };
-    assert.deepEqual([await statusWith('metrics'), await statusWith('people')], [200, 403]);
+    assert.equal(await statusWith('metrics'), 200);
+    assert.equal(await statusWith('people'), 403);
   });
 
   it('requests an approval that another operator can give, but its creator cannot', async () => {
@@ -195,10 +196,10 @@ describe('an error', () => {
     const { token } = await make(['all']);
     const { body, headers } = await call(token, 'people/enroll', { address: 'nobody', name: '' });
     assert.match(headers.get('content-type') ?? '', /^application\/problem\+json/);
-    assert.deepEqual(
-      [body.status, body.errors],
-      [400, [{ pointer: '/address', detail: 'must be an email address, such as anna@example.org' }]],
-    );
+    assert.equal(body.status, 400);
+    assert.deepEqual(body.errors, [
+      { pointer: '/address', detail: 'must be an email address, such as anna@example.org' },
+    ]);
     assert.match(body.remedy, /openapi\.json/);
     assert.equal(await endOf(token, 'people/addDomain', { domain: 'example.org' }), '409 already-known');
     assert.equal(await endOf(token, 'people/domains', { search: 'x' }), '400 invalid-input');
@@ -234,7 +235,8 @@ describe('an idempotency key', () => {
       { key: '"a"', at: other },
     );
     assert.equal(first.body[0].outcome, 'enrolled');
-    assert.deepEqual([again.body, again.headers.get('idempotent-replayed')], [first.body, 'true']);
+    assert.deepEqual(again.body, first.body);
+    assert.equal(again.headers.get('idempotent-replayed'), 'true');
     assert.equal((await events()).length, length);
     assert.equal(
       await endOf(token, 'people/enroll', userInput('emil'), { key: 'a', at: other }),

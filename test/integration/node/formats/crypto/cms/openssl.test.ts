@@ -284,7 +284,8 @@ describe('messages encrypted by openssl', () => {
       const args = ['cms', '-encrypt', '-binary', '-in', 'mail', '-outform', 'DER', cipher, ...legacy];
       const cms = users.run([...args, user.certificatePem]);
       const refused = await open(users, user, cms);
-      assert.deepEqual([refused.outcome, refused.reason], ['failed', 'weak-cipher']);
+      assert.equal(refused.outcome, 'failed');
+      assert.equal(refused.reason, 'weak-cipher');
       assert.equal(refused.content.length, 0);
       const opened = await open(users, user, cms, { weakCiphers: WEAK_CIPHERS });
       assert.equal(opened.outcome, 'opened');

@@ -155,7 +155,9 @@ describe('NSS cmsutil', () => {
   it('sends certs-only messages that are read here', () => {
     run('cmsutil', ['-d', database, '-O', '-r', 'rsa-2048@example.org', '-o', 'p7c']);
     const report = read(readFileSync(users.path('p7c')));
-    assert.deepEqual([report.complete, report.problem, report.embedded], [true, 'no-signer', false]);
+    assert.equal(report.complete, true);
+    assert.equal(report.problem, 'no-signer');
+    assert.equal(report.embedded, false);
     assert.ok(report.certificates.some((der) => Buffer.compare(der, alice.certificate.der) === 0));
   });
 

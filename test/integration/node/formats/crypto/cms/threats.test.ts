@@ -112,7 +112,8 @@ describe('altered ciphertext', () => {
       assert.equal(Buffer.compare(right.content, content), 0);
       for (const at of [cms.length - 1, cms.length - 20, cms.length - MAIL.length]) {
         const opened = await open(users, alice, flipped(cms, at), { pieceBytes: 50_000 });
-        assert.deepEqual([opened.outcome, opened.content.length], ['failed', 0]);
+        assert.equal(opened.outcome, 'failed');
+        assert.equal(opened.content.length, 0);
       }
     });
   }
@@ -137,10 +138,9 @@ describe('tricks with signers', () => {
   it('no signer', () => {
     const cms = users.openssl('crl2pkcs7 -nocrl -certfile rsa-2048.pem -certfile ca.pem -outform DER');
     const report = read(cms);
-    assert.deepEqual(
-      [report.problem, report.signers.length, report.certificates.length],
-      ['no-signer', 0, 2],
-    );
+    assert.equal(report.problem, 'no-signer');
+    assert.equal(report.signers.length, 0);
+    assert.equal(report.certificates.length, 2);
     assert.equal(read(cms, MAIL).problem, 'no-signer');
   });
 
@@ -265,10 +265,9 @@ describe('CompressedData', () => {
     const cms = compressed(deflateSync(MAIL));
     assert.equal(detectCmsType([cms]), 'compressed');
     const report = await unpack(cms, MAIL.length);
-    assert.deepEqual(
-      [report.outcome, report.contentBytes, report.contentType],
-      ['decompressed', MAIL.length, OID.data],
-    );
+    assert.equal(report.outcome, 'decompressed');
+    assert.deepEqual(report.contentBytes, MAIL.length);
+    assert.deepEqual(report.contentType, OID.data);
     assert.deepEqual(report.content, MAIL);
   });
 
@@ -291,7 +290,8 @@ describe('CompressedData', () => {
   it('stops at the budget, whatever size a bomb declares', async () => {
     const bomb = compressed(deflateSync(Buffer.alloc(200 * 1024 * 1024)));
     const report = await unpack(bomb, 1_000_000);
-    assert.deepEqual([report.outcome, report.reason], ['failed', 'too-large']);
+    assert.equal(report.outcome, 'failed');
+    assert.equal(report.reason, 'too-large');
     assert.ok(report.content.length <= 1_000_000);
     assert.ok(report.contentBytes < 1_100_000);
   });
@@ -306,7 +306,8 @@ describe('CompressedData', () => {
       [MAIL, 'malformed'],
     ] as const) {
       const report = await unpack(cms, 1_000_000);
-      assert.deepEqual([report.outcome, report.reason], ['failed', reason]);
+      assert.equal(report.outcome, 'failed');
+      assert.deepEqual(report.reason, reason);
     }
   });
 });
@@ -326,7 +327,8 @@ describe('failures after a key is used are indistinguishable', () => {
     const reports = [];
     for (const [, cms] of failing(enveloped('aes-256-gcm'))) reports.push(await open(users, alice, cms));
     for (const report of reports) assert.deepEqual(report, reports[0]);
-    assert.deepEqual([reports[0]?.outcome, reports[0]?.reason], ['failed', null]);
+    assert.equal(reports[0]?.outcome, 'failed');
+    assert.equal(reports[0]?.reason, null);
   });
 
   it('EnvelopedData: one outcome, no reason, and a random key yields noise at most', async () => {
@@ -347,7 +349,8 @@ describe('failures after a key is used are indistinguishable', () => {
       reports.push(await open(users, bob, flipped(cms, at)));
     }
     for (const report of reports) assert.deepEqual(report, reports[0]);
-    assert.deepEqual([reports[0]?.outcome, reports[0]?.reason], ['failed', null]);
+    assert.equal(reports[0]?.outcome, 'failed');
+    assert.equal(reports[0]?.reason, null);
   });
 
   it('an unavailable keys process does not count as a failed decryption', async () => {
@@ -361,15 +364,19 @@ describe('failures after a key is used are indistinguishable', () => {
 describe('messages that are not addressed to us, or to anyone', () => {
   it('are reported as such without using a key', async () => {
     const report = await open(users, bob, enveloped('aes-256-cbc'));
-    assert.deepEqual([report.outcome, report.keyId, report.algorithms], ['no-key', null, ['AES-256-CBC']]);
+    assert.equal(report.outcome, 'no-key');
+    assert.equal(report.keyId, null);
+    assert.deepEqual(report.algorithms, ['AES-256-CBC']);
   });
 
   it('are rejected if they are not CMS, or are truncated before the content', async () => {
     const cms = enveloped('aes-256-cbc');
     for (const broken of [MAIL, Buffer.alloc(0), cms.subarray(0, 100), Buffer.alloc(1000, 0x30)]) {
       const report = await open(users, alice, broken);
-      assert.deepEqual([report.outcome, report.reason], ['failed', 'malformed']);
-      assert.deepEqual([read(broken).complete, read(broken).problem], [false, 'malformed']);
+      assert.equal(report.outcome, 'failed');
+      assert.equal(report.reason, 'malformed');
+      assert.equal(read(broken).complete, false);
+      assert.equal(read(broken).problem, 'malformed');
       assert.equal(detectCmsType([Buffer.alloc(1000, 0x30)]), 'other');
     }
   });

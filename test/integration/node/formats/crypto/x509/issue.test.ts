@@ -112,10 +112,9 @@ describe('the built-in CA', () => {
         : [];
     };
     const ciphers = ['aes-256-gcm', 'aes-128-gcm', 'aes-256-cbc', 'aes-192-cbc', 'aes-128-cbc'];
-    assert.deepEqual(
-      [await listed('encrypt'), await listed('both'), await listed('sign')],
-      [ciphers, ciphers, []],
-    );
+    assert.deepEqual(await listed('encrypt'), ciphers);
+    assert.deepEqual(await listed('both'), ciphers);
+    assert.deepEqual(await listed('sign'), []);
   });
 
   it('is trusted by NSS for signing and receiving mail', async () => {

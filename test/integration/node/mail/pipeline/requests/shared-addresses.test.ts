@@ -179,10 +179,9 @@ describe('a message that its sender may not sign', () => {
       0,
     );
     assert.equal(await countNotices(sales, 'Auto-Submitted: auto-replied\n'), 0);
-    assert.deepEqual(
-      [await countNotices(sales), await countNotices(sales), await countNotices(boss)],
-      [1, 0, 0],
-    );
+    assert.equal(await countNotices(sales), 1);
+    assert.equal(await countNotices(sales), 0);
+    assert.equal(await countNotices(boss), 0);
   });
 
   it('causes no notice if the rule signs only where clients accept it', async () => {
@@ -198,6 +197,10 @@ describe('a message that its sender may not sign', () => {
   it('is bounced if the rule requires a timestamp', async () => {
     await publish({ do: 'sign', timeStamp: 'required' });
     const { mails, mail } = await send(boss, sales);
-    assert.deepEqual([mails, mail.bounced.map(({ failure }) => failure)], [[], ['sender-key-missing']]);
+    assert.deepEqual(mails, []);
+    assert.deepEqual(
+      mail.bounced.map(({ failure }) => failure),
+      ['sender-key-missing'],
+    );
   });
 });

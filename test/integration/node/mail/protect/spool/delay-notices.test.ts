@@ -111,13 +111,16 @@ it('notifies once after the delay, also across a restart, and forgets the messag
   nowMs += HOUR_MS;
   const [{ header, text }, ...others] = await poll();
   assert.deepEqual(others, []);
-  assert.deepEqual([header.kind, header.zone, header.envelope.sender], ['dsn', 'inside', null]);
+  assert.equal(header.kind, 'dsn');
+  assert.equal(header.zone, 'inside');
+  assert.equal(header.envelope.sender, null);
   assert.deepEqual(header.envelope.recipients, [{ address: ALICE, notify: ['NEVER'] }]);
   assert.match(text, /Final-Recipient: rfc822; bob@partner.example\r\nAction: delayed\r\nStatus: 4\.3\.0/);
   assert.match(text, /In-Reply-To: <1@example.org>.*Das Gateway kann.*Original-Envelope-Id: E1/s);
   assert.doesNotMatch(text, /secret|scanner/);
   restart();
-  assert.deepEqual([await poll(), notices.hasNotified(spoolId)], [[], true]);
+  assert.deepEqual(await poll(), []);
+  assert.equal(notices.hasNotified(spoolId), true);
   reasons.delete(spoolId);
   rmSync(spoolFilePath(layout, spoolId));
   await poll();
@@ -191,8 +194,6 @@ it('keeps `send` from notifying again', () => {
   const isNotified = (header) =>
     newAttempt(buildQueueHeader({ header }, 'id', header.envelope, 'outside', 'mail'), null, HOUR_MS)
       .delayNotified;
-  assert.deepEqual(
-    [isNotified(buildHeader()), isNotified(buildHeader({ delayNotified: true }))],
-    [false, true],
-  );
+  assert.equal(isNotified(buildHeader()), false);
+  assert.equal(isNotified(buildHeader({ delayNotified: true })), true);
 });

@@ -154,7 +154,8 @@ describe('a message that arrives while an upgrade replaces the program', () => {
     const { settled, held, dispatch } = gateway(undefined, new Set(), () => true, more);
     dispatch.submit({ spoolId: 'u', path: 'a' });
     await dispatch.idle();
-    assert.deepEqual([settled, held], [['u: did a'], []]);
+    assert.deepEqual(settled, ['u: did a']);
+    assert.deepEqual(held, []);
   });
 });
 
@@ -163,7 +164,8 @@ describe('a message that another gateway took over', () => {
     const { settled, held, dispatch } = gateway(undefined, new Set(), () => false);
     dispatch.submit({ spoolId: 't', path: 'later' });
     await dispatch.idle();
-    assert.deepEqual([settled, held], [[], []]);
+    assert.deepEqual(settled, []);
+    assert.deepEqual(held, []);
   });
 });
 
@@ -201,7 +203,8 @@ describe('a message on which another process always fails', () => {
   it('does not wait forever', async () => {
     const { settled, held, dispatch } = gateway();
     await withoutWaits(dispatch, { spoolId: 'i', path: 'doubtful' });
-    assert.deepEqual([settled, held], [[], ['i']]);
+    assert.deepEqual(settled, []);
+    assert.deepEqual(held, ['i']);
   });
 
   it('is quarantined with the reason after waiting ten minutes for something that may be lost', async () => {

@@ -109,16 +109,19 @@ describe('without a row in the mailer table', () => {
   it('a null MX and a domain that does not exist are permanent failures (RFC 7505)', async () => {
     const { port } = await ownHop();
     const nullMx = await refusalOf('o.example', { 'MX o.example': mx(['', 0]) }, port);
-    assert.deepEqual([nullMx.outcome, nullMx.status], ['refused', '5.1.10']);
+    assert.equal(nullMx.outcome, 'refused');
+    assert.equal(nullMx.status, '5.1.10');
     const unknown = await refusalOf('o.example', {}, port);
-    assert.deepEqual([unknown.outcome, unknown.status], ['refused', '5.1.2']);
+    assert.equal(unknown.outcome, 'refused');
+    assert.equal(unknown.status, '5.1.2');
   });
 
   it('a DNS failure is temporary', async () => {
     const { port } = await ownHop();
     for (const code of ['ETIMEOUT', 'ESERVFAIL']) {
       const answer = await refusalOf('o.example', { 'MX o.example': code }, port);
-      assert.deepEqual([answer.outcome, answer.status], ['deferred', '4.4.3'], code);
+      assert.equal(answer.outcome, 'deferred', code);
+      assert.equal(answer.status, '4.4.3', code);
     }
   });
 
@@ -133,7 +136,8 @@ describe('without a row in the mailer table', () => {
     ];
     for (const [domain, records] of cases) {
       const answer = await refusalOf(domain, records, hop.port, { blockLocalAddresses: true });
-      assert.deepEqual([answer.outcome, answer.status], ['refused', '5.1.2'], JSON.stringify(records));
+      assert.equal(answer.outcome, 'refused', JSON.stringify(records));
+      assert.equal(answer.status, '5.1.2', JSON.stringify(records));
       assert.match(answer.text, /127\.0\.0\.1.*loopback/);
     }
     assert.equal(hop.sessions, 0);
@@ -172,7 +176,8 @@ describe('an MX that is the gateway itself', () => {
           own,
           blockLocalAddresses,
         });
-        assert.deepEqual([answer.outcome, answer.status], ['deferred', '4.4.6'], JSON.stringify(records));
+        assert.equal(answer.outcome, 'deferred', JSON.stringify(records));
+        assert.equal(answer.status, '4.4.6', JSON.stringify(records));
       }
     }
     assert.equal(hop.sessions + backup.sessions, 0);
@@ -227,7 +232,8 @@ describe('with an enforced MTA-STS policy', () => {
     const { port } = await ownHop();
     const records = { ...hosts, 'MX o.example': mx(['evil.example', 1], ['m.good.example', 9]) };
     const dialled = await dialTo('o.example', records, port, { policy });
-    assert.deepEqual([dialled.hostname, dialled.requirement.kind], ['m.good.example', 'mta-sts']);
+    assert.equal(dialled.hostname, 'm.good.example');
+    assert.equal(dialled.requirement.kind, 'mta-sts');
     assert.equal((await dialTo('o.example', records, port)).requirement.kind, 'none');
   });
 
@@ -258,6 +264,7 @@ describe('a route', () => {
     });
     const error = await dial(spec, { connectTimeoutMs: 3000, excludedServers: [] }).catch((e: unknown) => e);
     assert.ok(error instanceof DialError);
-    assert.deepEqual([error.result.outcome, error.result.status], ['deferred', '4.4.1']);
+    assert.equal(error.result.outcome, 'deferred');
+    assert.equal(error.result.status, '4.4.1');
   });
 });

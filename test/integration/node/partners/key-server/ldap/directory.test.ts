@@ -89,7 +89,8 @@ describe('the directory', () => {
     assert.deepEqual(await found(`(|(mail=${ALICE})(mail=${BERT})(mail=no@example.org))`), [ALICE, BERT]);
     const many = Array.from({ length: 21 }, (_, i) => `(mail=p${i}@example.org)`).join('');
     const { code, output } = await ldapsearch('-b', '', `(|${many})`);
-    assert.deepEqual([code, /at most 20 addresses/.test(output)], [11, true], output);
+    assert.equal(code, 11, output);
+    assert.equal(/at most 20 addresses/.test(output), true, output);
     assert.equal((await ldapsearch('-b', '', '-z', '1', `(|(mail=${ALICE})(mail=${BERT}))`)).code, 4);
   });
 

@@ -110,8 +110,10 @@ describe('the availability of an HSM key', () => {
     for (const { alerts, obstacles } of [
       judge([key('k', { resident: on('a', 'b') })]),
       judge([key('k')], { a: 1 }),
-    ])
-      assert.deepEqual([alerts, obstacles], [[], []]);
+    ]) {
+      assert.deepEqual(alerts, []);
+      assert.deepEqual(obstacles, []);
+    }
   });
 
   it('counts only current members', () => {
@@ -142,7 +144,8 @@ describe('the availability of an HSM key', () => {
         key('k'),
         certificateImported('c', { addresses: [ANNA], publicKeySha256, notAfter }, 'operator'),
       ]);
-    assert.deepEqual([until(NOW + 1).states.k, until(NOW - 1).states.k], ['single', 'unused']);
+    assert.equal(until(NOW + 1).states.k, 'single');
+    assert.equal(until(NOW - 1).states.k, 'unused');
   });
 
   it('matters for a replaced CA until it expires', () => {
@@ -216,7 +219,8 @@ describe('the alerts about HSM keys', () => {
     ];
     for (const events of [[key('k', {}, NOW - 5_000)], moved(NOW - 5_000)]) {
       const { alerts, obstacles } = judge(events);
-      assert.deepEqual([alerts, obstacles], [[], ['keys-pending']]);
+      assert.deepEqual(alerts, []);
+      assert.deepEqual(obstacles, ['keys-pending']);
     }
     for (const events of [
       [key('k', {}, NOW - MINUTE_MS)],
@@ -229,7 +233,8 @@ describe('the alerts about HSM keys', () => {
   it('are shown but not sent while the only gateway that lacks the keys has just joined', () => {
     const events = [key('k', { wrappable: true })];
     const { alerts, obstacles } = judge(events, { a: 1, b: NOW - MINUTE_MS });
-    assert.deepEqual([alerts[0]?.isEcho, obstacles], [true, ['hsm-key-single']]);
+    assert.equal(alerts[0]?.isEcho, true);
+    assert.deepEqual(obstacles, ['hsm-key-single']);
     assert.match(alerts[0]!.sentence, /on their way to gw-b/);
     for (const members of [
       { a: 1, b: NOW - 20 * MINUTE_MS },
@@ -258,7 +263,9 @@ describe('a token that does not trust another, while replication is chosen', () 
       hsmKeys: { risks: [], pending: 0, missingTrust: [{ gateway: 'gw-b', peer: 'gw-a' }] },
     };
     const [alert, ...others] = statusAlerts(status, NOW);
-    assert.deepEqual([alert.code, alert.facts.context, others], ['hsm-key-single', 'trust', []]);
+    assert.equal(alert.code, 'hsm-key-single');
+    assert.equal(alert.facts.context, 'trust');
+    assert.deepEqual(others, []);
     const { obstacles } = buildDrillFacts(SETTINGS, status, { rows: [] }, true);
     assert.ok(obstacles.some(({ params }) => params.alert === 'hsm-key-single'));
   });
@@ -282,7 +289,8 @@ describe('the acceptance of a risk', () => {
       'named-lost': 'lost',
     });
     const { alerts, obstacles } = judge([accepted({ kinds: ['signing'] }), key('k', {}, NOW)]);
-    assert.deepEqual([alerts, obstacles], [[], []]);
+    assert.deepEqual(alerts, []);
+    assert.deepEqual(obstacles, []);
   });
 
   it('of replaced keys leaves the keys in use, and that of a requested CA, at risk', () => {

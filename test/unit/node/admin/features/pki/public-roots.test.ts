@@ -131,7 +131,9 @@ describe('the background job', () => {
   it('writes, fetches and reports nothing on an upgraded gateway', async () => {
     const store = rootStore();
     const { world, pass } = maintained(store);
-    assert.deepEqual([await pass(3 * DAY_MS), world.requests, store.events], [[], [], []]);
+    assert.deepEqual(await pass(3 * DAY_MS), []);
+    assert.deepEqual(world.requests, []);
+    assert.deepEqual(store.events, []);
   });
 
   it('downloads daily, and records an unchanged list once a month', async () => {
@@ -186,7 +188,8 @@ describe('the background job', () => {
       const { world, pass } = maintained(store, index !== 1);
       world.leads = index !== 0;
       assert.deepEqual(await pass(179 * DAY_MS), []);
-      assert.deepEqual([await pass(2 * DAY_MS), world.requests], [['public-roots-stale'], []]);
+      assert.deepEqual(await pass(2 * DAY_MS), ['public-roots-stale']);
+      assert.deepEqual(world.requests, []);
     }
   });
 
@@ -246,7 +249,8 @@ describe('the background job', () => {
     const store = rootStore();
     await enablePublicRoots(store.ledger, NOW);
     const { pass } = maintained(store, false);
-    assert.deepEqual([await pass(DAY_MS), await pass(2 * DAY_MS)], [[], ['public-roots-stale']]);
+    assert.deepEqual(await pass(DAY_MS), []);
+    assert.deepEqual(await pass(2 * DAY_MS), ['public-roots-stale']);
     assert.ok(store.models.publicRoots.store.roots.every(({ needsApproval }) => !needsApproval));
   });
 });
@@ -293,7 +297,8 @@ describe('a root that Mozilla has removed', () => {
     const { pass } = maintained(store, false);
     assert.deepEqual(await pass(HOUR_MS), ['public-roots-pending']);
     store.run({ type: 'TrustPublicRoot', sha256: list.roots[0]!.sha256, at: NOW });
-    assert.deepEqual([await pass(HOUR_MS), store.state().roots.length], [[], TEN.length]);
+    assert.deepEqual(await pass(HOUR_MS), []);
+    assert.deepEqual(store.state().roots.length, TEN.length);
   });
 });
 
@@ -303,7 +308,9 @@ describe('the background job for TLS', () => {
     const { world, pass } = maintained(store, true, 'tls');
     world.nowMs = (await loadShippedSummary('tls')).asOf + 179 * DAY_MS;
     assert.deepEqual(await pass(HOUR_MS), []);
-    assert.deepEqual([await pass(DAY_MS), world.requests, store.events], [['tls-roots-stale'], [], []]);
+    assert.deepEqual(await pass(DAY_MS), ['tls-roots-stale']);
+    assert.deepEqual(world.requests, []);
+    assert.deepEqual(store.events, []);
   });
 
   it('compares the first download with the shipped list, and follows the shared settings', async () => {

@@ -73,7 +73,8 @@ describe('a repeated setup', () => {
 
   it('replaces them only for an answer that has changed', () => {
     const hosts = listHosts({ mailServer: { ...mailServer, host: 'moved.example' } });
-    assert.deepEqual([hosts['edited.example'], hosts['*']], ['moved.example', 'smart.example']);
+    assert.equal(hosts['edited.example'], 'moved.example');
+    assert.equal(hosts['*'], 'smart.example');
   });
 });
 

@@ -69,7 +69,8 @@ describe('a gateway without a lease', () => {
     spool.onView({ ...viewOf(1, 'a'), leaseUntilNs: 0n });
     assert.equal(spool.verdict(MAIL), 'wait');
     reconcile.onHolderLost('b'); // The holder may return and claim the message.
-    assert.deepEqual([registry.get(MAIL)?.holder, spool.verdict(MAIL)], [null, 'wait']);
+    assert.equal(registry.get(MAIL)?.holder, null);
+    assert.equal(spool.verdict(MAIL), 'wait');
     reconcile.reset();
     assert.equal(spool.verdict(MAIL), 'proceed');
   });
@@ -101,7 +102,8 @@ describe('possible duplicates', () => {
     spool.onDelivered(MAIL);
     assert.equal(count, 0);
     spool.onView({ ...viewOf(1, 'a'), leaseUntilNs: 0n });
-    assert.deepEqual([spool.verdict(MAIL), spool.verdict('a.1.02')], ['wait', 'proceed']);
+    assert.equal(spool.verdict(MAIL), 'wait');
+    assert.equal(spool.verdict('a.1.02'), 'proceed');
     for (const id of [MAIL, MAIL, 'a.1.02']) spool.onDelivered(id);
     assert.equal(count, 1);
   });
@@ -126,7 +128,8 @@ describe('a returning gateway', () => {
     });
     spool.onView(viewOf(2, 'b')); // `c` has already taken over from `b`.
     await spool.tick();
-    assert.deepEqual([etcd.owner, spool.verdict(MAIL)], ['c', 'wait']);
+    assert.equal(etcd.owner, 'c');
+    assert.equal(spool.verdict(MAIL), 'wait');
     spool.onView(viewOf(3, 'c'));
     await spool.tick();
     assert.deepEqual([asked, state().epoch, state().returning], [['b', 'c'], 4, null]);
@@ -146,8 +149,10 @@ describe('a returning gateway', () => {
     spool.onView(viewOf(2, 'b'));
     await spool.tick();
     assert.ok(claimed);
-    assert.deepEqual([spool.verdict(MAIL), state().returning?.claimants], ['wait', ['b', 'c']]);
+    assert.equal(spool.verdict(MAIL), 'wait');
+    assert.deepEqual(state().returning?.claimants, ['b', 'c']);
     await spool.tick();
-    assert.deepEqual([spool.verdict(MAIL), state().epoch], ['proceed', 5]);
+    assert.equal(spool.verdict(MAIL), 'proceed');
+    assert.equal(state().epoch, 5);
   });
 });

@@ -93,7 +93,8 @@ describe('a queue entry that an operator has bounced', () => {
     registry.apply({ type: 'reported', spoolId, queueId: `${queueId}.b0`, bounced: ['x'] });
     registry.apply({ type: 'dequeued', spoolId, queueId });
     const { left } = registry.unsentProgress(spoolId)!;
-    assert.deepEqual([extractBouncedAddresses(left), left.includes(queueId)], [['x'], false]);
+    assert.deepEqual(extractBouncedAddresses(left), ['x']);
+    assert.equal(left.includes(queueId), false);
   });
 });
 

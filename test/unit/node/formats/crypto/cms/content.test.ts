@@ -14,7 +14,8 @@ for (const [pieces, walksWanted] of [
       for (let n = 0; n < pieces; n++) yield lent.fill(n);
     }, pieces * 1024);
     const wanted = Buffer.concat(Array.from({ length: pieces }, (_, n) => Buffer.alloc(1024, n)));
-    assert.deepEqual([toBuffer(content), toBuffer(content)], [wanted, wanted]);
+    assert.deepEqual(toBuffer(content), wanted);
+    assert.deepEqual(toBuffer(content), wanted);
     assert.equal(walks, walksWanted);
   });
 }

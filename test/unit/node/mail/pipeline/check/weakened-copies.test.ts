@@ -45,7 +45,8 @@ async function passes(scenario: Scenario, change: Change = () => ({})): Promise<
   const decided = await pipeline.decide(scenario);
   const rewritten = await pipeline.rewrite(decided);
   const mail = await pipeline.protect(decided, rewritten);
-  assert.deepEqual([mail.quarantined, mail.outgoing.length > 0], [[], true]);
+  assert.deepEqual(mail.quarantined, []);
+  assert.ok(mail.outgoing.length > 0);
   const changed = mail.outgoing.map((copy) => ({ ...copy, ...change(copy) }));
   return 'checked' in checkCopies({ ...rewritten, ...mail }, changed, pipeline.ports);
 }

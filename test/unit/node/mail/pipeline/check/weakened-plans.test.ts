@@ -73,7 +73,11 @@ describe('an unencrypted plan', () => {
     it(`is quarantined if '${source}' demands encryption`, async () => {
       const scenario = { to: [BOB], passes: ENCRYPTS, ...facts };
       const intact = await run(scenario);
-      assert.deepEqual([intact.queued.map(({ to }) => to), intact.quarantine], [[[BOB]], []]);
+      assert.deepEqual(
+        intact.queued.map(({ to }) => to),
+        [[BOB]],
+      );
+      assert.deepEqual(intact.quarantine, []);
 
       const { queued, quarantine, result } = await run(scenario, unencrypted);
       const reason = `below-floor-${source}`;

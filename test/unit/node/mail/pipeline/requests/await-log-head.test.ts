@@ -27,7 +27,8 @@ describe('a message that was accepted after a change', () => {
       isDone = true;
     });
     await setImmediate();
-    assert.deepEqual([isDone, awaited], [false, [8n]]);
+    assert.equal(isDone, false);
+    assert.deepEqual(awaited, [8n]);
     applied.resolve();
     await waiting;
   });

@@ -203,7 +203,8 @@ it('continues the conversation of a subject that only a PDF or webmail kept from
   const { hide, lookUp } = setUp(t);
   await hide(SUBJECT, { reach: 'method' });
   const { conversationMarks, repeatsHiddenSubject } = await lookUp(`Read: ${SUBJECT}`);
-  assert.deepEqual([conversationMarks, repeatsHiddenSubject], [CONVERSATION_MARK.encrypted, undefined]);
+  assert.deepEqual(conversationMarks, CONVERSATION_MARK.encrypted);
+  assert.equal(repeatsHiddenSubject, undefined);
 });
 
 it('finds the subjects that release 1.0.0 has hidden, also after their conversation has continued', async (t) => {

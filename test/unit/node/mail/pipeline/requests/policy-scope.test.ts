@@ -70,10 +70,12 @@ describe('the owners of mail domains', () => {
     } as const;
     const owners = async (): Promise<object> => (await askFacts(mail)).facts.domainOwners;
     const before = { 'hospital.example': 'first', 'town.example': 'town', 'school.example': 'school' };
-    assert.deepEqual([await owners(), await owners()], [before, before]);
+    assert.deepEqual(await owners(), before);
+    assert.deepEqual(await owners(), before);
     for (const event of events.slice(HISTORY.length)) models.apply(event);
     const after = { ...before, 'library.example': 'town' };
-    assert.deepEqual([await owners(), await owners()], [after, after]);
+    assert.deepEqual(await owners(), after);
+    assert.deepEqual(await owners(), after);
     assert.deepEqual(sent, [3, 0, 4, 0]);
   });
 });

@@ -79,7 +79,9 @@ describe('a preview', () => {
     assert.equal(result.parts.map(({ text }) => text).join('').length, 1_000_000);
     assert.partialDeepStrictEqual(result.parts[4], { isCut: true });
     assert.partialDeepStrictEqual(result.parts[5], { text: '', unreadable: ['skipped'] });
-    assert.deepEqual([result.parts.length, result.isCut, result.fields.at(-1)?.value], [200, true, 'last']);
+    assert.equal(result.parts.length, 200);
+    assert.equal(result.isCut, true);
+    assert.equal(result.fields.at(-1)?.value, 'last');
   });
 
   it('still shows the text when documents cannot be read, and says so', async () => {

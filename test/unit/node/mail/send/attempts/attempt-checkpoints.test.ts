@@ -31,7 +31,8 @@ describe('replies that arrive while a checkpoint is being written', () => {
     for (let index = 0; index < 48; index++) answer(index);
     assert.equal(await resolvedAfter(0), 1);
     answer(48);
-    assert.deepEqual([await resolvedAfter(1), await resolvedAfter(2)], [48, 49]);
+    assert.equal(await resolvedAfter(1), 48);
+    assert.equal(await resolvedAfter(2), 49);
     answer(49);
     assert.deepEqual(
       writes.map(({ marked }) => marked),

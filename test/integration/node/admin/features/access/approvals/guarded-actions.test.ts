@@ -88,7 +88,9 @@ describe('rules', () => {
     await Promise.all([publishDueDrafts(stage.parts), publishDueDrafts(stage.parts)]); // As two gateways would.
     assert.deepEqual(await names(), ['third', undefined]);
     const { published, version: then } = await policy.state();
-    assert.deepEqual([published?.by, published?.reason, then], ['operator/paul', 'new year', version + 1]);
+    assert.equal(published?.by, 'operator/paul');
+    assert.equal(published?.reason, 'new year');
+    assert.deepEqual(then, version + 1);
   });
 
   it('remain a draft if the schedule is cancelled', async () => {

@@ -108,10 +108,10 @@ describe('with four-eyes approval', () => {
     const [request, another] = await listFor('otto');
     assert.equal(another, undefined);
     assert.deepEqual(request?.about, { key: smime, owner: 'alice@example.org' });
-    assert.deepEqual(
-      [request?.askedBy, request?.reason, request?.state, request?.mayApprove],
-      ['operator/anna', 'new mail program', 'waiting', true],
-    );
+    assert.equal(request?.askedBy, 'operator/anna');
+    assert.equal(request?.reason, 'new mail program');
+    assert.equal(request?.state, 'waiting');
+    assert.equal(request?.mayApprove, true);
     assert.equal((await listFor('anna'))[0]?.mayApprove, false);
   });
 
@@ -124,7 +124,8 @@ describe('with four-eyes approval', () => {
     assert.ok((await exportBy('anna')).bytes.length > 0);
     await assert.rejects(exportBy('anna'), NEEDED, 'it is used up');
     const used = (await listFor('anna')).find((row) => row.id === id);
-    assert.deepEqual([used?.state, used?.decision?.reason], ['used', 'spoke with Alice']);
+    assert.equal(used?.state, 'used');
+    assert.equal(used?.decision?.reason, 'spoke with Alice');
   });
 
   it('two concurrent calls use an approval only once', async () => {

@@ -62,7 +62,9 @@ describe('an import accepts', () => {
     gpg.mustRun(['--quick-add-uid', key, former]);
     gpg.mustRun(['--quick-revoke-uid', key, former]);
     const { outcome, note, about } = await importOne(gpg.mustRun(['--export', key]));
-    assert.deepEqual([outcome, note, about?.addresses], ['imported', '', [key]]);
+    assert.equal(outcome, 'imported');
+    assert.equal(note, '');
+    assert.deepEqual(about?.addresses, [key]);
   });
 
   it('a version 6 key, external or internal', async () => {
@@ -75,7 +77,8 @@ describe('an import accepts', () => {
       });
       const isOurs = address.endsWith('example.org');
       const entry = await importOne((isOurs ? privateKey : privateKey.toPublic()).write());
-      assert.deepEqual([entry.outcome, entry.note], ['imported', ''], address);
+      assert.equal(entry.outcome, 'imported', address);
+      assert.equal(entry.note, '', address);
       assert.equal((await certificates.get(entry.id ?? ''))?.usable, true, address);
     }
   });
@@ -95,7 +98,8 @@ describe('an import reports', () => {
       assert.match(ended.note, new RegExp(`key for encryption expired on ${day}`));
       old.mustRun(['--quick-add-key', id, 'cv25519', 'encr']);
       const renewed = await importOne(old.mustRun(['--export', address]));
-      assert.deepEqual([renewed.outcome, renewed.note], ['imported', '']);
+      assert.equal(renewed.outcome, 'imported');
+      assert.equal(renewed.note, '');
     } finally {
       old.close();
     }

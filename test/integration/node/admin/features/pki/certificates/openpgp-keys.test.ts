@@ -91,7 +91,8 @@ describe("a user's OpenPGP key", () => {
     partner.mustRun(['--trust-model', 'pgp', '--import'], bytes);
     assert.equal(isRevoked(), true);
     const detail = await certificates.get(id);
-    assert.deepEqual([detail?.usable, detail?.history[0]?.kind], [true, 'RevocationExported']);
+    assert.equal(detail?.usable, true);
+    assert.equal(detail?.history[0]?.kind, 'RevocationExported');
     await certificates.revoke({ id, reason: 'keyCompromise' }, stage.by('anna'));
     assert.equal((await certificates.get(id))?.revoked, true);
     await assert.rejects(certificates.renewKey({ id }, stage.by('anna')), /revoked/);

@@ -113,7 +113,9 @@ describe('a round of the failover drill', () => {
     answerer = () => 'other';
     const running = round();
     await runHostAction(real.parts, { act: 'run-level', level: 'draining' }, real.by('cli'));
-    assert.deepEqual([await running, await round(), level()], [null, null, 'draining']);
+    assert.equal(await running, null);
+    assert.equal(await round(), null);
+    assert.equal(level(), 'draining');
     assert.equal(readRunLevel(real.parts.layout)?.untilMs, undefined);
   });
 

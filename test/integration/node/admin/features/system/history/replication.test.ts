@@ -329,10 +329,12 @@ it('takes nothing from a gateway that has not applied an erasure, and erases eve
   erase(MARKER);
   await b.erase();
   await b.poll();
-  assert.deepEqual([await b.recordedSenders(), await filesContaining(b.layout.root, MARKER)], [[], []]);
+  assert.deepEqual(await b.recordedSenders(), []);
+  assert.deepEqual(await filesContaining(b.layout.root, MARKER), []);
   await a.erase();
   await b.poll();
-  assert.deepEqual([await b.recordedSenders(), await filesContaining(b.layout.root, MARKER)], [['kept'], []]);
+  assert.deepEqual(await b.recordedSenders(), ['kept']);
+  assert.deepEqual(await filesContaining(b.layout.root, MARKER), []);
   assert.deepEqual(await b.find('kept@example.org'), [kept]);
   assert.equal(listDecisionFolders(b.layout).flatMap(listRecordFiles).length, 3, 'each file once');
 });
@@ -373,7 +375,8 @@ it('does not bring back expired records from a gateway that still has them', asy
   const recent = await a.deliver('recent');
   await b.expire(7);
   await b.poll();
-  assert.deepEqual([await b.find(), await b.recordedSenders()], [[recent], ['recent']]);
+  assert.deepEqual(await b.find(), [recent]);
+  assert.deepEqual(await b.recordedSenders(), ['recent']);
   assert.deepEqual(await filesContaining(b.layout.root, MARKER), []);
 });
 
@@ -384,7 +387,8 @@ it('expires the copy of a former gateway, except its counts', async () => {
   await b.poll();
   await a.leave();
   await b.expire(2);
-  assert.deepEqual([await b.recordedSenders(), await filesContaining(b.layout.root, MARKER)], [[], []]);
+  assert.deepEqual(await b.recordedSenders(), []);
+  assert.deepEqual(await filesContaining(b.layout.root, MARKER), []);
   assert.equal(await b.countEncrypted(), 1);
   await b.stop();
   const { histories } = await (await start('b')).history.survey();
@@ -403,7 +407,8 @@ it('counts a removed gateway once when it joins again with its data folder', asy
   await pollAll();
   assert.deepEqual(await b.holders(), ['a-again: a-again b', 'b: a-again b']);
   await running.get('a-again')!.leave();
-  assert.deepEqual([await b.countEncrypted(), await b.recordedSenders()], [2, ['before', 'uncopied']]);
+  assert.equal(await b.countEncrypted(), 2);
+  assert.deepEqual(await b.recordedSenders(), ['before', 'uncopied']);
 });
 
 it('keeps what a restored gateway recorded after its backup, and counts everything once', async () => {
@@ -523,10 +528,8 @@ it('keeps what a gateway recorded after the snapshot to which its machine is rev
   await pollAll();
   await pollAll();
   for (const gateway of [a, b]) assert.equal(await gateway.countEncrypted(), 4);
-  assert.deepEqual(
-    [describeHistory(await b.history.survey()).isUpToDate, a.isRestartRequested()],
-    [true, false],
-  );
+  assert.equal(describeHistory(await b.history.survey()).isUpToDate, true);
+  assert.equal(a.isRestartRequested(), false);
   await b.leave();
   assert.deepEqual((await a.countEverywhere()).slice(0, 2), [4, 4]);
   assert.ok((await a.recordedSenders()).includes('last'));
@@ -594,7 +597,8 @@ it('copies a history again if part of its copy was deleted', async () => {
     await b.poll();
   }
   await a.leave();
-  assert.deepEqual([await b.countEverywhere(), await b.recordedSenders()], [[1, 1, 1, 1], ['anna']]);
+  assert.deepEqual(await b.countEverywhere(), [1, 1, 1, 1]);
+  assert.deepEqual(await b.recordedSenders(), ['anna']);
 });
 
 it('resumes the transfer of a history that is itself incomplete', async (t) => {
@@ -607,7 +611,8 @@ it('resumes the transfer of a history that is itself incomplete', async (t) => {
   await pollUntilLost(t, c, 'decisions');
   assert.equal((await b.holders())[0], 'a: b');
   await c.poll();
-  assert.deepEqual([(await b.holders())[0], await c.recordedSenders()], ['a: b c', ['anna']]);
+  assert.equal((await b.holders())[0], 'a: b c');
+  assert.deepEqual(await c.recordedSenders(), ['anna']);
 });
 
 it('repairs what an outdated copy has overwritten during an interrupted transfer', async (t) => {

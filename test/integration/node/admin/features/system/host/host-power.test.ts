@@ -52,9 +52,11 @@ describe('a reboot or shutdown', () => {
   it('is recorded, and waits for the messages in progress', async () => {
     const counts = [1, 0];
     await changePower(host(), REBOOT, real.by('sam', 'new kernel'), async () => counts.shift() ?? 0);
-    assert.deepEqual([counts, done], [[], ['reboot while draining']]);
+    assert.deepEqual(counts, []);
+    assert.deepEqual(done, ['reboot while draining']);
     const event = (await real.parts.ledger.readStream(machineStream(real.parts.settings.node))).at(-1);
-    assert.deepEqual([event?.kind, event?.reason], ['HostPowerRequested', 'new kernel']);
+    assert.equal(event?.kind, 'HostPowerRequested');
+    assert.equal(event?.reason, 'new kernel');
   });
 
   it('stops draining at the next start, unless an operator has set that level', () => {

@@ -84,7 +84,8 @@ it('opens a port that no listener of ours holds, and reports one that another pr
   const terms = { challengePort: port, challengeAddress: address };
   const order = await challenges.open(terms);
   await order.add('token.print');
-  assert.deepEqual([await get(port, 'token'), await get(crlPort, 'token')], ['token.print', 'token.print']);
+  assert.equal(await get(port, 'token'), 'token.print');
+  assert.equal(await get(crlPort, 'token'), 'token.print');
   await order.close();
   const other = createServer().listen(port, address);
   t.after(() => other.close());

@@ -117,13 +117,16 @@ for (const provider of ['entra', 'google'] as const)
     it('supplies users, aliases, attributes and nested groups after a confirmed preview', async () => {
       await set(provider, {}, { seats: { groups: ['Staff'] }, columns: ['mobile'] });
       const preview = await directories.preview({ name: 'Cloud' });
-      assert.deepEqual([preview.seats?.given.count, preview.groups?.problems.count, seats()], [4, 0, []]);
+      assert.equal(preview.seats?.given.count, 4);
+      assert.equal(preview.groups?.problems.count, 0);
+      assert.deepEqual(seats(), []);
       await assert.rejects(sync(), /has not been synchronised before/);
       await sync(true);
       assert.deepEqual(seats(), ['anna.berg', 'bert', 'carl', 'dora']);
       const { groups, attributes } = about('ab@example.org');
       assert.deepEqual(groups, ['Board, R&D; Köln', 'Staff']);
-      assert.deepEqual([attributes.department, attributes.mobile], [['Ärzte'], ['+49 170 1234567']]);
+      assert.deepEqual(attributes.department, ['Ärzte']);
+      assert.deepEqual(attributes.mobile, ['+49 170 1234567']);
       for (const address of ['board@example.org', 'guest@partner.example'])
         assert.deepEqual(about(address).groups, groups);
       for (const address of ['login-anna@example.org', 'login-admin@example.org', 'visitor@partner.example'])
@@ -184,7 +187,8 @@ for (const provider of ['entra', 'google'] as const)
         assert.deepEqual(about('emil@example.org').groups, ['Chess']);
       }
       const [problem] = findDirectoryProblems(stage.parts.models.directories.all(), 0);
-      assert.deepEqual([problem?.code, problem?.why], ['directory-namesake', 'Ward 7']);
+      assert.equal(problem?.code, 'directory-namesake');
+      assert.equal(problem?.why, 'Ward 7');
       await sync(true);
       team.members.push('bert');
       await sync();
@@ -196,7 +200,10 @@ for (const provider of ['entra', 'google'] as const)
       cloud.groups.push(...names.map((name, n) => ({ id: `team${n}`, name, members: ['emil'] })));
       await connect(provider);
       const isStaff = (id: string): boolean => about(`${id}@example.org`).groups.includes('Staff');
-      assert.deepEqual(['emil', 'bert', 'ab', 'board'].map(isStaff), [false, true, true, true]);
+      assert.equal(isStaff('emil'), false);
+      assert.equal(isStaff('bert'), true);
+      assert.equal(isStaff('ab'), true);
+      assert.equal(isStaff('board'), true);
     });
 
     it('changes nothing if any page cannot be read', async () => {
@@ -216,7 +223,8 @@ for (const provider of ['entra', 'google'] as const)
         cloud.intercept = (url) => (isLaterPage(url) && url.pathname.endsWith(where) ? failure : null);
         await assert.rejects(sync(true), /could not be read/);
       }
-      assert.deepEqual([seats(), about('dora@example.org').groups], [EVERYBODY, ['Staff']]);
+      assert.deepEqual(seats(), EVERYBODY);
+      assert.deepEqual(about('dora@example.org').groups, ['Staff']);
     });
 
     it('waits as long as it is told to, and retries passing failures', async () => {
@@ -310,7 +318,8 @@ describe('Entra ID', () => {
     for (const [id, mailbox] of Object.entries({ shared: 503, room: 401, left: 403 }))
       user(id).mailbox = mailbox;
     const [warning] = (await sync()).warnings;
-    assert.deepEqual([warning?.kind, warning?.names.count], ['unknown-mailboxes', 3]);
+    assert.equal(warning?.kind, 'unknown-mailboxes');
+    assert.equal(warning?.names.count, 3);
     cloud.denied.add('MailboxSettings.Read');
     await assert.rejects(sync(true), /MailboxSettings\.Read/);
     assert.deepEqual(seats(), [...EVERYBODY, ...kinds]);
@@ -350,7 +359,8 @@ describe('Entra ID', () => {
       await job();
       return cloud.requests.length;
     };
-    assert.deepEqual([await requestsAfter(0), await requestsAfter(25)], [3, 0]);
+    assert.equal(await requestsAfter(0), 3);
+    assert.equal(await requestsAfter(25), 0);
     assert.ok((await requestsAfter(6)) > 3);
   });
 

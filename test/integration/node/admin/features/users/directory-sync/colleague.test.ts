@@ -265,10 +265,14 @@ describe('mail client certificates in the directory', () => {
     ]);
     write('quinn', [randomBytes(200)], 'userSMIMECertificate');
     const { size, passedOver } = (await sync()).certificates!;
-    assert.deepEqual(
-      [size, passedOver.first.map(({ why }) => why).toSorted()],
-      [1, ['expired', 'no-encryption', 'other-address', 'unreadable', 'weak-key']],
-    );
+    assert.equal(size, 1);
+    assert.deepEqual(passedOver.first.map(({ why }) => why).toSorted(), [
+      'expired',
+      'no-encryption',
+      'other-address',
+      'unreadable',
+      'weak-key',
+    ]);
     for (const address of [omar, 'quinn@example.org']) assert.equal(await arriving(address), null);
     assert.match(opened(await arriving(paula)), /the secret plan/);
   });
@@ -439,7 +443,8 @@ describe('mail client certificates in the directory', () => {
       });
       await Promise.all(pendingImports.values());
       const [kept] = models.certificates.listByAddress(address);
-      assert.deepEqual([kept?.origin, kept?.trust], ['signed-mail', 'by-path']);
+      assert.equal(kept?.origin, 'signed-mail');
+      assert.equal(kept?.trust, 'by-path');
       assert.ok(kept!.firstPosition > position, 'it stands behind those that came before');
     });
 

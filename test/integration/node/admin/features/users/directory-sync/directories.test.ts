@@ -138,7 +138,9 @@ describe('a company directory', () => {
   it('changes no user before an operator has previewed the changes', async () => {
     await directories.set({ settings: settings() }, stage.by('uwe'));
     const { people, seats, isStarted } = await directories.preview({ name: 'office' });
-    assert.deepEqual([isStarted, people.size, seats?.given.count], [false, STAFF + 1, STAFF]);
+    assert.equal(isStarted, false);
+    assert.deepEqual(people.size, STAFF + 1);
+    assert.deepEqual(seats?.given.count, STAFF);
     await directories.set(
       {
         settings: {
@@ -150,11 +152,8 @@ describe('a company directory', () => {
       stage.by('uwe'),
     );
     const beside = (await directories.preview({ name: 'Office' })).seats;
-    assert.deepEqual(
-      [beside?.given.count, beside?.emptyGroups],
-      [STAFF, ['Mial']],
-      'groups are beside the people',
-    );
+    assert.deepEqual(beside?.given.count, STAFF, 'groups are beside the people');
+    assert.deepEqual(beside?.emptyGroups, ['Mial'], 'groups are beside the people');
     await directories.set({ settings: settings() }, stage.by('uwe'));
     await look();
     await assert.rejects(sync(), /not been synchronised before/);
@@ -164,7 +163,8 @@ describe('a company directory', () => {
     assert.equal(findUser('p9@example.org')?.name, 'p9', 'by way of another group');
     assert.equal(findUser('guest@example.org'), null);
     const [row] = await directories.list();
-    assert.deepEqual([row?.seats, row?.settings.user], [STAFF, { dn: LDAP_ADMIN.dn, password: '' }]);
+    assert.deepEqual(row?.seats, STAFF);
+    assert.deepEqual(row?.settings.user, { dn: LDAP_ADMIN.dn, password: '' });
   });
 
   it('records nothing when nothing has changed', async () => {
@@ -285,7 +285,8 @@ describe('a company directory', () => {
       slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\nreplace: mail\n${mails}\n`);
     }
     const { renamed, retired } = (await sync()).seats!;
-    assert.deepEqual([renamed.count, retired.count], [0, 0]);
+    assert.equal(renamed.count, 0);
+    assert.equal(retired.count, 0);
   });
 });
 
@@ -317,7 +318,8 @@ describe('imported files alongside a directory', () => {
     assert.deepEqual(groupsOf('p24@example.org'), []);
     assert.equal((await importing(groupsFile)).list, 'groups');
     const { halts, seats } = await sync();
-    assert.deepEqual([halts, seats?.given.count], [[], members.length]);
+    assert.deepEqual(halts, []);
+    assert.deepEqual(seats?.given.count, members.length);
     assert.deepEqual(groupsOf('p24@example.org'), ['Mail']);
   });
 });

@@ -85,7 +85,8 @@ const groupsOf = (uid: string) => stage.parts.models.directory.getUserFacts([`${
 async function assertGroups(uid: string, expected: readonly string[], user = LDAP_ADMIN): Promise<void> {
   const address = `${uid}@example.org`;
   const asked = await lookUpUsers(fetch, { ...settings(), server: slapd.url, user }, [address], 30_000);
-  assert.deepEqual([groupsOf(uid), asked.get(address)?.groups], [expected, expected]);
+  assert.deepEqual(groupsOf(uid), expected);
+  assert.deepEqual(asked.get(address)?.groups, expected);
 }
 
 before(async () => {
@@ -118,7 +119,8 @@ describe('groups outside the user search base', () => {
 
   it('keep the members of nested groups that the group filter omits', async () => {
     await connect({ groupsFilter: '(cn=Top)' });
-    assert.deepEqual([groupsOf('jo'), groupsOf('kim')], [['Top'], []]);
+    assert.deepEqual(groupsOf('jo'), ['Top']);
+    assert.deepEqual(groupsOf('kim'), []);
     await connect();
   });
 
@@ -175,7 +177,8 @@ it('a linked mailbox has a seat although its account is disabled', async () => {
   await connect({ seats: {} });
   const { users, directory } = stage.parts.models;
   const seated = Object.keys(types).filter((uid) => users.findEnrolled(`${uid}@example.org`));
-  assert.deepEqual([seated, directory.findPrimaryAddress('folders@example.org')], [['linked'], null]);
+  assert.deepEqual(seated, ['linked']);
+  assert.equal(directory.findPrimaryAddress('folders@example.org'), null);
 });
 
 it('an expired or permanently locked account has no seat', async () => {
@@ -220,7 +223,9 @@ describe('seats assigned by a group file', () => {
     const mails = names.map((name) => `mail: ${name}@example.org\n`).join('');
     slapd.modify(`dn: ${dnOf(uid)}\nchangetype: modify\nreplace: mail\n${mails}`);
     const { seats } = await sync();
-    assert.deepEqual([seats?.renamed.count, seats?.retired.count, groupsOf(names[0]!)], [1, 0, ['Filed']]);
+    assert.equal(seats?.renamed.count, 1);
+    assert.equal(seats?.retired.count, 0);
+    assert.deepEqual(groupsOf(names[0]!), ['Filed']);
   }
 
   it('follow a user to a new address, as do the groups, until the file says otherwise', async () => {
@@ -305,7 +310,8 @@ describe('former addresses', () => {
     assert.deepEqual(['hal', 'hal.b', 'hal.c'].map(about), [clerk, clerk, clerk]);
     slapd.add(userLdif('hal2').replace('mail: hal2@', 'mail: hal@'));
     await sync();
-    assert.deepEqual([groupsOf('hal'), groupsOf('hal.b')], [[], ['HR']]);
+    assert.deepEqual(groupsOf('hal'), []);
+    assert.deepEqual(groupsOf('hal.b'), ['HR']);
     slapd.modify(`dn: ${dnOf('hal2')}\nchangetype: delete\n`);
     await sync();
     assert.deepEqual(groupsOf('hal'), [], 'it does not fall back to the one before');

@@ -181,7 +181,8 @@ describe('an Active Directory domain', () => {
 
   it('treats the sign-in name as an address only if configured to', async () => {
     const { added, gone } = await taken({ columns: ['userPrincipalName'] });
-    assert.deepEqual([added.first, gone.count], [['login@ad.example'], 0]);
+    assert.deepEqual(added.first, ['login@ad.example']);
+    assert.equal(gone.count, 0);
   });
 
   it('yields all members of a group that is returned in ranges, including nested members', async () => {
@@ -248,7 +249,8 @@ describe('Exchange mailboxes', () => {
       list: 'exchange',
       isPartial: false,
     });
-    assert.deepEqual([preview.added.first, preview.leftOut], [['jo@ad.example', 'info@ad.example'], []]);
+    assert.deepEqual(preview.added.first, ['jo@ad.example', 'info@ad.example']);
+    assert.deepEqual(preview.leftOut, []);
   });
 });
 
@@ -321,11 +323,14 @@ describe("users' certificates in Active Directory", () => {
     await assert.rejects(set({ servers: [samba.url] }), /requires a bind user and either ldaps/);
     await set({ user: { dn: 'reader@ad.example', password: 'Passw0rd-reader' } });
     assert.deepEqual((await directories.preview({ name: 'AD' })).published?.added.first, [ALICE]);
-    assert.deepEqual([counts((await sync()).published!), concerns()], [[1, 0, 1], ['directory-unwritten']]);
+    assert.deepEqual(counts((await sync()).published!), [1, 0, 1]);
+    assert.deepEqual(concerns(), ['directory-unwritten']);
     await set({});
-    assert.deepEqual([counts((await sync()).published!), concerns()], [[1, 0, 0], []]);
+    assert.deepEqual(counts((await sync()).published!), [1, 0, 0]);
+    assert.deepEqual(concerns(), []);
     const { published, certificates } = await sync();
-    assert.deepEqual([counts(published!), certificates?.passedOver.count], [[0, 0, 0], 0]);
+    assert.deepEqual(counts(published!), [0, 0, 0]);
+    assert.equal(certificates?.passedOver.count, 0);
     assert.deepEqual(models.clientCertificates.listByAddress(ALICE, models.directory), [
       readCertificate(OTHER).sha256,
     ]);

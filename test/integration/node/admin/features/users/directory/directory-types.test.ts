@@ -50,7 +50,9 @@ const staff = (department: string, who = 'jo') =>
 describe('the user directory', () => {
   it('previews the changes of a file, and makes none until it is imported', async () => {
     const preview = await directory.preview(request(staff('HR')));
-    assert.deepEqual([preview.added.count, preview.size, preview.mustConfirm], [21, 21, false]);
+    assert.equal(preview.added.count, 21);
+    assert.equal(preview.size, 21);
+    assert.equal(preview.mustConfirm, false);
     assert.deepEqual(await directory.about({ address: 'jo@example.org' }), { attributes: {}, groups: [] });
     await take(staff('HR'));
     assert.deepEqual(await directory.about({ address: 'Jo@Example.org' }), {

@@ -123,7 +123,8 @@ it('answers the API from any origin, also with an error', async () => {
   assert.equal(preflight.statusCode, 204);
   assert.match(String(preflight.headers['access-control-allow-headers']), /Authorization/);
   const response = await stage.app.inject({ method: 'POST', url, headers, body: '{' });
-  assert.deepEqual([response.statusCode, response.json()], [400, { error: 'invalid' }]);
+  assert.equal(response.statusCode, 400);
+  assert.deepEqual(response.json(), { error: 'invalid' });
   assert.equal(response.headers['access-control-allow-origin'], '*');
   assert.equal((await stage.app.inject({ method: 'POST', url: '/add-in/', headers })).statusCode, 403);
 });
@@ -166,7 +167,8 @@ it('asks for nothing but a port in demo mode', async () => {
   await publishChoices({});
   await raiseFormat();
   const { problems, suggestion } = inspect({ tryOut: true });
-  assert.deepEqual([problems, suggestion.portal], [['off'], '{port: 8443}']);
+  assert.deepEqual(problems, ['off']);
+  assert.equal(suggestion.portal, '{port: 8443}');
   assert.deepEqual(inspect({ tryOut: true, portal: { port: 8443 } }).problems, []);
 });
 

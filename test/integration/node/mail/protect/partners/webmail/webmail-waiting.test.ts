@@ -289,7 +289,8 @@ describe('an external user to whom two organisations write', () => {
     await feed();
     const closed = accountOf(tom, alice);
     await ask(tom, false, clerk);
-    assert.deepEqual([closed.status, accountOf(tom, alice)], ['closed', closed]);
+    assert.equal(closed.status, 'closed');
+    assert.deepEqual(accountOf(tom, alice), closed);
   });
 
   it("does not get other messages in a removed domain's account", async () => {

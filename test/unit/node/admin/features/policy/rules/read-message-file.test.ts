@@ -60,7 +60,8 @@ describe('a message file', () => {
     const file = read(
       'From jo@example.org Mon Nov 23 10:00:00 2026\nFrom: jo@example.org\nTo: a@x.example\n\nx',
     );
-    assert.deepEqual([file.sender, file.recipients], ['jo@example.org', ['a@x.example']]);
+    assert.equal(file.sender, 'jo@example.org');
+    assert.deepEqual(file.recipients, ['a@x.example']);
   });
 
   for (const [name, file, text] of [

@@ -129,7 +129,9 @@ it('keeps a password that is entered without a majority, and shares it afterward
   state.hasMajority = false;
   two.enter('new');
   await settle(one, two);
-  assert.deepEqual([one.password(), two.password(), errors], ['old', 'new', []]);
+  assert.equal(one.password(), 'old');
+  assert.equal(two.password(), 'new');
+  assert.deepEqual(errors, []);
   state.hasMajority = true;
   await settle(one, start(ROUTE, {}, two.folder));
   assert.equal(one.password(), 'new');
@@ -145,7 +147,8 @@ it('does not let a restored copy of an outdated password win', async () => {
   await settle(one);
   two.enter('old', Date.now() / 1000 + 3600);
   await settle(start(ROUTE, {}, two.folder), one);
-  assert.deepEqual([one.password(), two.password()], ['new', 'new']);
+  assert.equal(one.password(), 'new');
+  assert.equal(two.password(), 'new');
 });
 
 it('dates a password by its entry, also if the gateway failed before it could share it', async () => {
@@ -158,7 +161,8 @@ it('dates a password by its entry, also if the gateway failed before it could sh
   one.enter('third', 3000);
   await settle(one);
   await settle(start(ROUTE, {}, two.folder), one);
-  assert.deepEqual([one.password(), two.password()], ['third', 'third']);
+  assert.equal(one.password(), 'third');
+  assert.equal(two.password(), 'third');
   two.enter('entered with a slow clock', 500);
   await settle(start(ROUTE, {}, two.folder), one);
   assert.equal(one.password(), 'entered with a slow clock');
@@ -172,7 +176,9 @@ it("keeps the cluster's password and CAs when a gateway joins with other files",
   await settle(member, start(CA_FILE, { 'ca.pem': CA }));
   const joiner = start(text, { secret: 'outdated', 'ca.pem': rootCertificates[1]! });
   await settle(joiner, member);
-  assert.deepEqual([member.password(), member.cas(), compare(member, joiner).length], ['current', CA, 2]);
+  assert.equal(member.password(), 'current');
+  assert.deepEqual(member.cas(), CA);
+  assert.equal(compare(member, joiner).length, 2);
   writeFileSync(join(joiner.folder, 'secret'), 'changed');
   await settle(joiner, member);
   assert.equal(member.password(), 'changed');
@@ -184,10 +190,12 @@ it('shares a large bundle of CAs, and leaves none of it in the vault when it is 
   const one = start(CA_FILE, { 'ca.pem': bundle });
   const two = start('');
   await settle(one, two);
-  assert.deepEqual([errors, two.cas() === bundle], [[], true]);
+  assert.deepEqual(errors, []);
+  assert.equal(two.cas(), bundle);
   writeFileSync(join(one.folder, 'ca.pem'), CA);
   await settle(one, two);
-  assert.deepEqual([two.cas(), entries.size], [CA, 1]);
+  assert.deepEqual(two.cas(), CA);
+  assert.equal(entries.size, 1);
 });
 
 it('undoes an edit of the received CAs instead of sharing it', async () => {
@@ -196,7 +204,8 @@ it('undoes an edit of the received CAs instead of sharing it', async () => {
   await settle(...all);
   writeFileSync(all[1]!.layout.sendCas, rootCertificates[1]!);
   await settle(...all);
-  assert.deepEqual([all[1]!.cas(), all[2]!.cas()], [CA, CA]);
+  assert.deepEqual(all[1]!.cas(), CA);
+  assert.deepEqual(all[2]!.cas(), CA);
 });
 
 it('records what it receives and from whom, without the password', async () => {
@@ -266,7 +275,8 @@ it("rejects an entry that was moved to another server's name", async () => {
   const file = storedPasswordFile(other.settings.data, other.settings.send.routes[0]!);
   entries.set(`shared-secret/${file.slice(other.layout.root.length + 1)}`, [...entries.values()][0]!);
   await settle(other);
-  assert.deepEqual([other.password(), errors.length], [null, 1]);
+  assert.equal(other.password(), null);
+  assert.equal(errors.length, 1);
 });
 
 it('shares the passwords of the proxy and a scanner', async () => {
@@ -297,12 +307,15 @@ it('shares only the certificates of a CA file, until no gateway names it', async
   const three = start('');
   assert.deepEqual(compare(one, three), [['send.tlsCaFile', ['gw-2']]]);
   await settle(one, two, three);
-  assert.deepEqual([three.cas(), compare(one, two, three)], [CA, []]);
+  assert.deepEqual(three.cas(), CA);
+  assert.deepEqual(compare(one, two, three), []);
   const restarted = start('', {}, one.folder);
   await settle(restarted, two, three);
   assert.equal(three.cas(), CA);
   await settle(restarted, start('', {}, two.folder), three);
-  assert.deepEqual([one.cas(), two.cas(), three.cas()], ['', '', '']);
+  assert.equal(one.cas(), '');
+  assert.equal(two.cas(), '');
+  assert.equal(three.cas(), '');
 });
 
 it("brings no CA from an earlier cluster, and does not replace the new cluster's password", async () => {
@@ -315,7 +328,9 @@ it("brings no CA from an earlier cluster, and does not replace the new cluster's
   await settle(earlier.start(CA_FILE, { 'ca.pem': CA }), mover);
   assert.equal(mover.cas(), CA);
   await settle(member, next.start(ROUTE, {}, mover.folder));
-  assert.deepEqual([mover.password(), mover.cas(), member.cas()], ['production', '', null]);
+  assert.equal(mover.password(), 'production');
+  assert.equal(mover.cas(), '');
+  assert.equal(member.cas(), null);
 });
 
 it('never lets an emptied file replace a password', async () => {
@@ -327,7 +342,8 @@ it('never lets an emptied file replace a password', async () => {
     writeFileSync(join(withFile.folder, 'secret'), blank);
     all[1]!.enter(blank);
     await settle(...all);
-    assert.deepEqual([all[1]!.password(), all[2]!.password()], ['sesame', 'sesame']);
+    assert.equal(all[1]!.password(), 'sesame');
+    assert.equal(all[2]!.password(), 'sesame');
     assert.deepEqual(compare(...all), [['send.routes password (gw, relay.example:587)', ['gw-1']]]);
   }
 });
@@ -349,7 +365,8 @@ it('does not bring back the password that a password file had replaced', async (
     rmSync(join(owner.folder, 'secret'));
     const restarted = start(withFile, {}, owner.folder);
     await settle(restarted, other);
-    assert.deepEqual([restarted.password(), other.password()], ['new', 'new']);
+    assert.equal(restarted.password(), 'new');
+    assert.equal(other.password(), 'new');
   }
 });
 

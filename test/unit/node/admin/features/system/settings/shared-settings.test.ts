@@ -78,7 +78,8 @@ describe('the merged settings', () => {
     ] as const) {
       const values = SHARED_RELAY.map((shared) => ({ ...shared, value: shared.value.replace(from, to) }));
       const { send, ignored = [] } = gateway(CREDENTIALS, values);
-      assert.deepEqual([send.routes.length, send.routes[0]?.passwordFile], [1, undefined], to);
+      assert.equal(send.routes.length, 1, to);
+      assert.equal(send.routes[0]?.passwordFile, undefined, to);
       assert.equal(ignored[0]?.place, 'shared setting send.routes.0.user');
     }
   });
@@ -226,7 +227,8 @@ describe('a change', () => {
     assert.equal(decide({ ...change, revision: 0 }, before).kind, 'refused');
     const rollBack = { type: 'RollBackSharedSettings', revision: 2, problem: 'no start', at: 0 } as const;
     const restored = run(run(before, { ...change, revision: 1 }), rollBack);
-    assert.deepEqual([restored.values, restored.revision], [before.values, 3]);
+    assert.deepEqual(restored.values, before.values);
+    assert.equal(restored.revision, 3);
     assert.deepEqual(run(restored, { ...rollBack, revision: 3 }), restored);
   });
 });
@@ -292,9 +294,11 @@ describe('sharing the settings of a gateway', () => {
     const { draft, values } = shareFirst();
     const { send, web, receive } = gateway('node: b', values);
     assert.deepEqual(
-      [send.routes.map(({ tls }) => tls), web.tls, receive.listeners[0]?.address],
-      [['mandatory', 'verified'], 'own-ca', '127.0.0.1'],
+      send.routes.map(({ tls }) => tls),
+      ['mandatory', 'verified'],
     );
+    assert.equal(web.tls, 'own-ca');
+    assert.equal(receive.listeners[0]?.address, '127.0.0.1');
     const first = [draft.after, values] as const;
     assert.deepEqual(differing(first, ['node: b', values]), [
       'receive.listeners',
@@ -333,10 +337,15 @@ describe('sharing the settings of a gateway', () => {
     const text =
       'web: { address: 10.0.0.1 }\nfetch: { proxy: { url: "http://p.example", user: a, passwordFile: b } }';
     const { rows, draft, values } = planShare(gateway(text), stateOf([], false), { isFirstToShare: true });
-    assert.deepEqual([rows.map(({ action }) => action), draft.after], [['kept', 'shared'], text]);
+    assert.deepEqual(
+      rows.map(({ action }) => action),
+      ['kept', 'shared'],
+    );
+    assert.deepEqual(draft.after, text);
     assert.deepEqual(gateway('', values).fetch.proxy, { url: 'http://p.example', user: 'a', except: [] });
     const again = planShare(gateway(text, values), stateOf(values, true), { isFirstToShare: false });
-    assert.deepEqual([again.rows.length, again.values], [1, []]);
+    assert.equal(again.rows.length, 1);
+    assert.deepEqual(again.values, []);
   });
 });
 

@@ -122,7 +122,8 @@ describe('a member', () => {
     it(`is found as ${dn}, which is not an address`, () => {
       const users = listOf(userEntry('jo', {}, dn), userEntry('ann', { uid: ['a@b'] }));
       const { of, told, lists } = after(users, [group('A', { memberuid: ['a@b'], member: [dn] })]);
-      assert.deepEqual([of('jo', 'ann'), told], [['A', 'A'], '']);
+      assert.deepEqual(of('jo', 'ann'), ['A', 'A']);
+      assert.equal(told, '');
       assert.deepEqual([...new Set(lists.listAddresses('jo@example.org'))], ['jo@example.org']);
     });
   }

@@ -89,10 +89,9 @@ describe('an export of users', () => {
           '3 disabled piet@example.org Piet Bos',
         ]);
         const { entries, problems, file: description } = await read(file, { seats: true });
-        assert.deepEqual(
-          [entries[0]?.attributes, problems, description.warnings],
-          [{ department: ['Radiology'] }, [], []],
-        );
+        assert.deepEqual(entries[0]?.attributes, { department: ['Radiology'] });
+        assert.deepEqual(problems, []);
+        assert.deepEqual(description.warnings, []);
       }
     });
   }
@@ -110,11 +109,9 @@ describe('an export of users', () => {
       `{${values.join(', ')}}`,
     ]) {
       const { entries, problems } = await read(`Name\tEmailAddresses\nJo\t${joined}\n`);
-      assert.deepEqual(
-        [entries[0]?.name, entries[0]?.also.filter(isAddress), problems],
-        ['jo@example.org', ['j+d@example.org'], []],
-        joined,
-      );
+      assert.equal(entries[0]?.name, 'jo@example.org', joined);
+      assert.deepEqual(entries[0]?.also.filter(isAddress), ['j+d@example.org'], joined);
+      assert.deepEqual(problems, [], joined);
     }
   });
 
@@ -148,9 +145,10 @@ g_x.example#EXT#@tenant.example,,False,GuestMailUser`;
     const { kind, entries } = await read(
       'Group Email [Required],Member Email,Member Type\nit@example.org,jo@example.org,USER',
     );
+    assert.equal(kind, 'groups');
     assert.deepEqual(
-      [kind, entries.map(({ name, groups }) => [name, groups])],
-      ['groups', [['jo@example.org', ['it@example.org']]]],
+      entries.map(({ name, groups }) => [name, groups]),
+      [['jo@example.org', ['it@example.org']]],
     );
   });
 
@@ -163,7 +161,8 @@ g_x.example#EXT#@tenant.example,,False,GuestMailUser`;
     const csv = `sep=;\r\nMail;Groups;Name\r\n${lines.join('')}z@example.org;;Zoë\r\n`;
     for (const file of [gzipSync(csv), Buffer.from(csv, 'latin1'), Buffer.from(`\ufeff${csv}`, 'utf16le')]) {
       const rows = await rowsIn(file);
-      assert.deepEqual([rows.length, rows.at(-1)], [count + 1, `${2 * count + 3} user z@example.org Zoë`]);
+      assert.deepEqual(rows.length, count + 1);
+      assert.equal(rows.at(-1), `${2 * count + 3} user z@example.org Zoë`);
     }
     const mixed = Buffer.concat([
       Buffer.from(csv.replace('Ward', 'Wärd').replace('ë', 'e')),
@@ -172,10 +171,10 @@ g_x.example#EXT#@tenant.example,,False,GuestMailUser`;
     await assert.rejects(read(mixed), new RegExp(`line ${2 * count + 4}: .*not UTF-8`));
     const ldif = lines.map((_, n) => `dn: uid=u${n},o=x\nmail: u${n}@exa\n mple.org\n\n`).join('');
     const { rows, problems } = await read(`${ldif}dn: uid=z,o=x\ncn: Z\nmail: z@example.org`);
-    assert.deepEqual(
-      [rows.length, rows.at(-1)?.line, rows.at(-1)?.name, problems],
-      [count + 1, 4 * count + 1, 'Z', []],
-    );
+    assert.deepEqual(rows.length, count + 1);
+    assert.deepEqual(rows.at(-1)?.line, 4 * count + 1);
+    assert.equal(rows.at(-1)?.name, 'Z');
+    assert.deepEqual(problems, []);
   });
 });
 

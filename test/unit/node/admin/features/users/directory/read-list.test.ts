@@ -61,7 +61,8 @@ describe('a user list', () => {
     const text =
       'mail;proxyAddresses\n;"smtp:j.doe@example.org;X400:c=de;a= ;s=Doe;SMTP:Jo@example.org;X400:c=de"\n';
     const [user] = (await read(text)).entries;
-    assert.deepEqual([user?.name, user?.also], ['jo@example.org', ['j.doe@example.org']]);
+    assert.equal(user?.name, 'jo@example.org');
+    assert.deepEqual(user?.also, ['j.doe@example.org']);
   });
 
   it('needs no addresses other than those from Exchange', async () => {
@@ -133,7 +134,8 @@ describe('a directory export', () => {
       'dn: cn=staff,o=x\nobjectClass: posixGroup\nmemberUid: ann\n',
     ];
     const text = `dn: o=x\nobjectClass: organization\n\n${userLdif('jo')}${userLdif('ann')}${groups.join('\n')}`;
-    assert.deepEqual([(await read(text)).kind, (await read(text)).problems], ['people', []]);
+    assert.equal((await read(text)).kind, 'people');
+    assert.deepEqual((await read(text)).problems, []);
     assert.deepEqual(await readUsers(text), [
       { name: 'jo@example.org', groups: ['All', 'Board'] },
       { name: 'ann@example.org', groups: ['staff'] },

@@ -115,12 +115,14 @@ it('imports it once, with its intermediate and capabilities, when the root is tr
   first.signed(bob, [bob, issuing]);
   await first.run();
   first.stop();
-  assert.deepEqual([first.state.imported, first.state.learnt], [[], []]);
+  assert.deepEqual(first.state.imported, []);
+  assert.deepEqual(first.state.learnt, []);
   const second = gateway(layout);
   second.trustRoot();
   await Promise.all([second.activateFor(['Bob+offers@partner.example']), second.run()]);
   await second.run();
-  assert.deepEqual([second.state.imported, second.state.learnt], [REAL, ['1.1']]);
+  assert.deepEqual(second.state.imported, REAL);
+  assert.deepEqual(second.state.learnt, ['1.1']);
 });
 
 it('keeps the real certificate and capabilities despite forgeries and replays', async () => {
@@ -134,7 +136,8 @@ it('keeps the real certificate and capabilities despite forgeries and replays', 
   signed(older, [older, issuing], '6.6');
   trustRoot();
   await run();
-  assert.deepEqual([state.imported, state.learnt], [REAL, ['1.1']]);
+  assert.deepEqual(state.imported, REAL);
+  assert.deepEqual(state.learnt, ['1.1']);
 });
 
 it('defers a message to its owner while the log is not writable, and tries again', async () => {
@@ -181,7 +184,8 @@ it('is bounded in total and per CA, and evicts nothing that was seen in the last
   assert.ok(keep('real', 'real', at + 13 * DAY));
   assert.ok(keep('late', 'late', at + 15 * DAY));
   const counts = ['real', 'a0', 'a1'].map((name) => inactive.findByAddress(`${name}@x.example`).length);
-  assert.deepEqual([inactive.all().length, counts], [INACTIVE_MAX, [1, 0, 1]]);
+  assert.deepEqual(inactive.all().length, INACTIVE_MAX);
+  assert.deepEqual(counts, [1, 0, 1]);
   assert.equal(keep('x'.repeat(20_000), 'large', at + 99 * DAY), false);
 });
 

@@ -143,7 +143,8 @@ it('is not replaced when it expires, and at most three successors await review',
   const outcomes = [await offer(second)];
   for (let n = 0; n < 3; n++) outcomes.push(await offer(certificateOf([bob], 90)));
   assert.deepEqual(outcomes, ['changed', 'changed', 'changed', 'rate-limited']);
-  assert.deepEqual([await isUsed(first), await isUsed(second)], [false, false]);
+  assert.equal(await isUsed(first), false);
+  assert.equal(await isUsed(second), false);
   assert.deepEqual(
     listUndecidedKeys(models, state.nowMs).map(({ inUse }) => inUse),
     [null, null, null],
@@ -173,7 +174,8 @@ it('limits what one domain can record in a day', async () => {
   const { offer, state } = gateway();
   const from = (address: string) => offer(certificateOf([address]), address, address.split('@')[1]);
   for (let n = 0; n < PER_DOMAIN_MAX; n++) assert.equal(await from(`${n}@flood.example`), 'accepted');
-  assert.deepEqual([await from('more@flood.example'), await from(bob)], ['rate-limited', 'accepted']);
+  assert.equal(await from('more@flood.example'), 'rate-limited');
+  assert.equal(await from(bob), 'accepted');
   state.nowMs += DAY;
   assert.equal(await from('more@flood.example'), 'accepted');
 });
