@@ -15,7 +15,7 @@ import type { MailFacts, RecipientFacts } from '../facts.ts';
 import { reason } from '../reasons.ts';
 import type { CompiledRuleSet } from '../rules/compile.ts';
 import { portalCopyScan } from '../rules/scan-coverage.ts';
-import { belowFloorReason } from './below-floor.ts';
+import { belowFloorReason } from './quarantine-reason.ts';
 import type { PlanContext } from './context.ts';
 import { allFailedLookups, withKeysAssumed } from './failed-lookups.ts';
 import { decidedFloor, type Floor, findShortfall, isInConversation, requiredProtection } from './floor.ts';

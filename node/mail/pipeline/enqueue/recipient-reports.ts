@@ -2,7 +2,7 @@
 
 import type { OutgoingMail, ProtectedMail } from '#domain/mail/stages.ts';
 import type { RecipientFacts } from '#domain/policy/facts.ts';
-import { isBelowFloor } from '#domain/policy/planning/below-floor.ts';
+import { isBelowFloor } from '#domain/policy/planning/quarantine-reason.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { missingKeyNotes } from '#domain/policy/planning/plan-first-decision.ts';
 import { describeReasons, type Reason, reason, uniqueReasons } from '#domain/policy/reasons.ts';

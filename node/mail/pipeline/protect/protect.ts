@@ -23,7 +23,7 @@ import {
   responsibleSender,
 } from '#domain/mail/stages.ts';
 import type { Method } from '#domain/policy/facts.ts';
-import { isBelowFloor } from '#domain/policy/planning/below-floor.ts';
+import { isBelowFloor } from '#domain/policy/planning/quarantine-reason.ts';
 import { type Copy, contentEncryption } from '#domain/policy/planning/plan.ts';
 import { joinReasons, type Reason } from '#domain/policy/reasons.ts';
 import { checkCopies } from '#node/mail/pipeline/check/check-copies.ts';

@@ -9,7 +9,7 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isBelowFloor } from '#domain/policy/planning/below-floor.ts';
+import { isBelowFloor } from '#domain/policy/planning/quarantine-reason.ts';
 import { createProgressClient } from '#node/cluster/shadow/clients/progress-client.ts';
 import { removePriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { watchSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts';

@@ -5,7 +5,7 @@
  */
 
 import type { Verdict } from '#domain/mail/structure/verdict.ts';
-import { isBelowFloor } from '#domain/policy/planning/below-floor.ts';
+import { isBelowFloor } from '#domain/policy/planning/quarantine-reason.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { NoticePurpose } from '#node/storage/trace/notice-trace.ts';
 import type { WebmailCopyTrace } from '#node/storage/trace/sent-messages.ts';

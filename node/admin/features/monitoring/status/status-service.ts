@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PdfWait } from '#domain/mail/stages.ts';
-import { isBelowFloor } from '#domain/policy/planning/below-floor.ts';
+import { isBelowFloor } from '#domain/policy/planning/quarantine-reason.ts';
 import { buildLimitRows } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import { createRiskReader } from '#node/admin/features/pki/key-availability/risk-reader.ts';
 import { createClusterSummary } from '#node/admin/features/system/cluster/cluster-members.ts';
