@@ -64,9 +64,6 @@ export interface PendingDirectoryLookup {
   readonly waitMs: number;
 }
 
-/** The quarantine reason for a message that is released once the directory responds. */
-export const USER_UNKNOWN = 'person-unknown';
-
 /** The facts for an address that is in no directory. */
 export const UNLISTED: UserFacts = { attributes: {}, groups: [] };
 

@@ -1,14 +1,15 @@
 /** What a message keeps when another gateway finishes it. Uses a real pair with webmail, OpenSSL and qpdf. */
+
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it, type TestContext } from 'node:test';
 import { generateKey } from 'openpgp';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
 import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
+import { STOPPED } from '#domain/policy/planning/quarantine-reason.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import type { QueuedState } from '#node/storage/queue/queue-state.ts';
 import { readWebmailState } from '#node/storage/queue/webmail-state.ts';
-import { STOPPED } from '#node/storage/spool/quarantine-folder.ts';
 import { cli, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { knowsOfDelivery } from '#test/support/cluster/two-copies.ts';
 import { childrenOf } from '#test/support/fault/process-tree.ts';

@@ -1,7 +1,9 @@
 /** Content rule and scanner findings for a quarantined message: kinds, counts and virus names, never its text. */
+
 import { findingReasons, isEmptyFinding, type RuleFinding } from '#domain/policy/content-facts.ts';
 import { getOverrideKind } from '#domain/policy/overrides.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import { failureReason, joinReasons, type Reason, reason } from '#domain/policy/reasons.ts';
 
 /** The findings that explain a plan. Those of other rules, which may have stayed below their threshold, count only if they mattered. */
@@ -11,7 +13,7 @@ export function relevantFindings({ rule, content }: Pick<RecipientPlan, 'rule' |
   return ruleFindings.length > 0 || !content?.isDecisive ? ruleFindings : findings;
 }
 
-interface QuarantineCause {
+interface QuarantinedPart {
   readonly reason: string;
   readonly rule?: string | undefined;
   readonly findings?: readonly RuleFinding[] | undefined;
@@ -22,17 +24,18 @@ export function describeQuarantineFinding({
   reason: storedReason,
   rule,
   findings = [],
-}: QuarantineCause): Reason | null {
+}: QuarantinedPart): Reason | null {
   const isOverride = getOverrideKind(rule) !== undefined;
   if (!isOverride && findings.length === 0) return null;
   const found = findings.map((finding) =>
     reason('content.inQuarantine', { found: findingReasons(finding), rule: finding.rule }),
   );
+  const cause = parseQuarantineReason(storedReason);
   const isRedundant =
-    storedReason === 'content-unreadable'
+    cause === 'content-unreadable'
       ? findings.some(({ unreadable }) => unreadable.length > 0)
-      : storedReason === 'held by rule' && findings.some((finding) => finding.rule === rule);
+      : cause === 'unexplained-rule' && findings.some((finding) => finding.rule === rule);
   if (isRedundant) return joinReasons(found);
-  const cause = failureReason(storedReason);
-  return joinReasons(rule === undefined || isOverride ? [cause, ...found] : [...found, cause]);
+  const failure = failureReason(storedReason);
+  return joinReasons(rule === undefined || isOverride ? [failure, ...found] : [...found, failure]);
 }

@@ -15,7 +15,6 @@ import type { MailFacts, RecipientFacts } from '../facts.ts';
 import { reason } from '../reasons.ts';
 import type { CompiledRuleSet } from '../rules/compile.ts';
 import { portalCopyScan } from '../rules/scan-coverage.ts';
-import { belowFloorReason } from './quarantine-reason.ts';
 import type { PlanContext } from './context.ts';
 import { allFailedLookups, withKeysAssumed } from './failed-lookups.ts';
 import { decidedFloor, type Floor, findShortfall, isInConversation, requiredProtection } from './floor.ts';
@@ -35,6 +34,7 @@ import { planProof } from './plan-proof.ts';
 import { planScan } from './plan-scan.ts';
 import { planTlsFallback } from './plan-tls-fallback.ts';
 import { planByRules } from './plan-uncertain.ts';
+import { belowFloorReason } from './quarantine-reason.ts';
 import { raiseToFloor } from './raise-to-floor.ts';
 import { effectiveFacts } from './variants.ts';
 

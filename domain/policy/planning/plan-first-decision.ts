@@ -13,9 +13,10 @@ import type { PlanContext } from './context.ts';
 import { encryptActions, requiredCopies } from './first-decision-copies.ts';
 import { type Floor, findShortfall, requirementsOf } from './floor.ts';
 import { lacksKey, type RecipientPlan } from './plan.ts';
+import { PROTECTION_UNAVAILABLE, parseQuarantineReason } from './quarantine-reason.ts';
 
 const QUARANTINE_REASONS = {
-  weaker: 'protection-unavailable',
+  weaker: PROTECTION_UNAVAILABLE,
   stopped: 'stopped-at-acceptance',
   unknown: 'first-decision-unknown',
 } as const;
@@ -135,7 +136,8 @@ function quarantine(
 
 /** Why the keys that such a quarantine waits for are missing. Not part of the plan, whose reasons must replay as recorded. */
 export function missingKeyNotes({ end }: RecipientPlan, recipient: RecipientFacts | undefined): Reason[] {
-  if (end.kind !== 'hold' || end.reason !== QUARANTINE_REASONS.weaker || !end.waitsFor?.length) return [];
+  if (end.kind !== 'hold' || !end.waitsFor?.length) return [];
+  if (parseQuarantineReason(end.reason) !== 'protection-unavailable') return [];
   const causes = end.waitsFor.filter(isSignMethod).flatMap((method) => {
     const cause = recipient?.impossibleBecause[method];
     return cause ? [reason('step.methodUnavailable', { method: methodName(method), cause })] : [];

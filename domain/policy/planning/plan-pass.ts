@@ -8,17 +8,10 @@ import {
   type Method,
   type RecipientFacts,
   type SmsUnavailableReason,
-  USER_UNKNOWN,
 } from '../facts.ts';
 import { type Reason, reason } from '../reasons.ts';
 import type { ActionByName } from '../rules/rule-actions.ts';
-import {
-  CLIENT_KEY_MISSING,
-  chooseEncryption,
-  type Encryption,
-  type EncryptionFailure,
-  SMS_FAILURES,
-} from '../steps/encryption.ts';
+import { chooseEncryption, type Encryption, type EncryptionFailure } from '../steps/encryption.ts';
 import { type AttachmentChoice, chooseAttachmentHandling } from '../steps/large-files.ts';
 import { chooseRoute } from '../steps/route.ts';
 import {
@@ -30,6 +23,13 @@ import {
   UNPROTECTED,
 } from './plan.ts';
 import { planSignature, type Signature } from './plan-signature.ts';
+import {
+  CLIENT_KEY_MISSING,
+  HELD_BY_RULE,
+  RECIPIENT_KEY_MISSING,
+  SMS_FAILURES,
+  USER_UNKNOWN,
+} from './quarantine-reason.ts';
 
 export type PassResult = { readonly copy: Copy } | Pick<RecipientPlan, 'end'>;
 
@@ -53,7 +53,7 @@ const findAction = <Name extends Action['do']>(
 
 function findTerminalDisposition(pass: Pass, mail: MailFacts): RecipientPlan['end'] | undefined {
   const hold = findAction(pass, 'hold');
-  if (hold) return { kind: 'hold', reason: hold.reason ?? 'held by rule', byRule: true };
+  if (hold) return { kind: 'hold', reason: hold.reason ?? HELD_BY_RULE, byRule: true };
   if (findAction(pass, 'delete')) return { kind: 'deleted' };
   const bounce = findAction(pass, 'backToSender');
   return bounce && bounceOrQuarantine(mail, 'no-rule-matches', bounce.text ?? '');
@@ -176,7 +176,7 @@ function missingKeyDisposition(
   mail: MailFacts,
 ): RecipientPlan['end'] {
   if (smsObstacle) return missingSmsDisposition(smsObstacle, failureAction, waitsFor, mail);
-  const missing = 'recipient-key-missing';
+  const missing = RECIPIENT_KEY_MISSING;
   const end = bounceOrQuarantine(mail, missing, '');
   if (failureAction === 'back-to-sender' && end.kind !== 'hold') return end;
   const quarantineReason = failureAction === 'back-to-sender' && end.kind === 'hold' ? end.reason : missing;

@@ -9,7 +9,7 @@
 
 import { hasUnknownFiles } from '../conditions/attachment-condition.ts';
 import { getUserFacts } from '../conditions/directory-conditions.ts';
-import { type PendingDirectoryLookup, USER_UNKNOWN } from '../facts.ts';
+import type { PendingDirectoryLookup } from '../facts.ts';
 import { OVERRIDES } from '../overrides.ts';
 import { formatReason, type Reason, reason } from '../reasons.ts';
 import { type CandidateRules, findCandidateRules, firstMatchDecides } from '../rules/candidate-rules.ts';
@@ -18,6 +18,7 @@ import type { PlanContext } from './context.ts';
 import { planEffectKey, type RecipientPlan, withReasons } from './plan.ts';
 import { explainChoice, explainDirection, planFirstMatch } from './plan-rule.ts';
 import { findSafest, isEncrypted, withoutClearSignatures } from './protection-order.ts';
+import { CONTENT_UNREADABLE, USER_UNKNOWN } from './quarantine-reason.ts';
 
 const CONTENT_UNKNOWN = 'the attachments cannot be inspected';
 
@@ -96,7 +97,7 @@ function quarantineForContent({ candidates, plans }: Disagreement, context: Plan
   );
   const { recipient, rule, asks } = plans[Math.max(undecidedIndex, 0)]!;
   const isUnreadable = isSearched(candidates, context);
-  const failure = isUnreadable ? 'content-unreadable' : 'content-not-searched';
+  const failure = isUnreadable ? CONTENT_UNREADABLE : 'content-not-searched';
   const params = { cause: reason(`failure.${failure}`), rules: nameCandidates(candidates) };
   return {
     recipient,

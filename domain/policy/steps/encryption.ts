@@ -19,19 +19,6 @@ import { chooseTls } from './verified-tls.ts';
 
 type EncryptAction = Extract<Action, { do: 'encrypt' }>;
 
-/**
- * The quarantine reason for a message that needs a key held by the recipient's mail client; a key held by the gateway
- * does not release it.
- */
-export const CLIENT_KEY_MISSING = 'client-key-missing';
-
-/** Why a message that only an SMS code would open is bounced or quarantined. */
-export const SMS_FAILURES = {
-  'no-provider': 'sms-unavailable',
-  'country-not-allowed': 'sms-unavailable',
-  'no-number': 'phone-number-missing',
-} as const;
-
 /** See `Protection`. */
 export interface Encryption {
   readonly method: Method | null;

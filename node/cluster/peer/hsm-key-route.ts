@@ -6,6 +6,7 @@
  * ciphertext.
  */
 
+import { KEY_NOT_IN_HSM_MESSAGE } from '#domain/policy/planning/quarantine-reason.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { type ClosableRoute, jsonReply, readWholeBody } from '#node/cluster/peer/link/peer-route.ts';
 import {
@@ -15,7 +16,7 @@ import {
   type HsmResult,
   operationTimeoutMs,
 } from '#node/pki/keys/forwarding-port.ts';
-import { KEY_NOT_IN_HSM_MESSAGE, KeysError } from '#node/pki/keys/keys-error.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { createIpcClient } from '#node/platform/ipc/client.ts';
 import { createFrameReader, encodeFrame } from '#node/platform/ipc/frame.ts';

@@ -2,7 +2,9 @@
  * The confined processes that read documents for `protect` or `web`. They start on demand and end when idle. They belong
  * to the main thread, because a worker thread may be busy or terminated when a limit has to be enforced.
  */
+
 import { fileURLToPath } from 'node:url';
+import { READER_STARVED } from '#domain/policy/planning/quarantine-reason.ts';
 import { detectConfinement } from '#node/platform/runtime/confinement.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type ChildOptions, type DocumentChild, startChild } from './document-child.ts';
@@ -14,7 +16,6 @@ import {
   type DocumentRequest,
   type DocumentResponse,
   READER_NOT_STARTED,
-  READER_STARVED,
   readerUnavailable,
 } from './port.ts';
 import { createTesseract } from './tesseract.ts';

@@ -83,7 +83,5 @@ export type DocumentPort = (request: DocumentRequest) => Promise<DocumentRespons
 /** The prefix of a deferral reason. It also selects the advice in the alert. */
 export const READER_NOT_STARTED = 'the document reader cannot be started';
 
-export const READER_STARVED = 'the host has too little processor time or memory for the document reader';
-
 export const readerUnavailable = (message: string): Error =>
   Object.assign(new Error(message), { code: 'unavailable' });

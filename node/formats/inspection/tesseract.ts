@@ -2,15 +2,17 @@
  * Runs Tesseract, one process per picture. It gets raw pixels under a header that is written here, so none of its image
  * libraries sees a sender's bytes, and it cannot take its input for a list of file names or URLs.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { setPriority } from 'node:os';
+import { READER_STARVED } from '#domain/policy/planning/quarantine-reason.ts';
 import type { GreyPicture } from '#node/formats/pictures/grey-picture.ts';
 import { detectConfinement } from '#node/platform/runtime/confinement.ts';
 import { findProgram } from '#node/platform/runtime/find-program.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { DOCUMENT_MS_MAX } from './limits.ts';
 import type { OcrState } from './ocr-state.ts';
-import { READER_STARVED, readerUnavailable } from './port.ts';
+import { readerUnavailable } from './port.ts';
 import { preferForOomKill, readResidentMb, startCpuClock } from './process-usage.ts';
 
 const LANGUAGES = ['eng', 'deu', 'nld', 'fra'];

@@ -3,9 +3,7 @@
  * a crash.
  */
 
-import { READER_STARVED } from '#node/formats/inspection/port.ts';
-import { LOOKUP_PENDING } from '#node/mail/pipeline/plan/pending-lookups.ts';
-import { KEY_NOT_IN_HSM_MESSAGE } from '#node/pki/keys/keys-error.ts';
+import { KEY_NOT_IN_HSM_MESSAGE, READER_STARVED } from '#domain/policy/planning/quarantine-reason.ts';
 import { READ_ONLY_CODES } from '#node/storage/ledger/execute.ts';
 
 /** The rule requires a time stamp and no TSA provides one (node/mail/pipeline/protect/smime.ts). */
@@ -13,6 +11,9 @@ const NO_TIME_STAMP = 'no-time-stamp-yet';
 
 /** A directory lookup that a rule depends on is unanswered (node/mail/pipeline/plan/pending-lookups.ts). */
 const DIRECTORY_LOOKUP_PENDING = 'person-unknown-yet';
+
+/** A key or revocation lookup has failed (node/mail/pipeline/plan/pending-lookups.ts). */
+const KEY_LOOKUP_PENDING = 'lookup-pending';
 
 /** The sender's certificate is pending at an external CA (node/mail/pipeline/requests/await-certificate.ts). */
 export const CERTIFICATE_PENDING = 'certificate-pending';
@@ -35,7 +36,7 @@ const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   'queue-broken',
   NO_TIME_STAMP,
   DIRECTORY_LOOKUP_PENDING,
-  LOOKUP_PENDING,
+  KEY_LOOKUP_PENDING,
   CERTIFICATE_PENDING,
   'ENOSPC',
   'EDQUOT',
@@ -53,7 +54,7 @@ const UNCERTAIN_CODES = new Set(['internal', 'LEVEL_DATABASE_NOT_OPEN']);
 const SELF_EXPLANATORY_CODES: ReadonlySet<string> = new Set([
   NO_TIME_STAMP,
   DIRECTORY_LOOKUP_PENDING,
-  LOOKUP_PENDING,
+  KEY_LOOKUP_PENDING,
   CERTIFICATE_PENDING,
   'disconnected',
   'unavailable',

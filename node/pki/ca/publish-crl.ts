@@ -9,8 +9,8 @@ import {
   crlEntries,
   nextCrlNumber,
 } from '#domain/pki/certificates/certificate-authority.ts';
+import { KEY_NOT_IN_HSM_MESSAGE } from '#domain/policy/planning/quarantine-reason.ts';
 import { issueCrl } from '#node/formats/crypto/x509/crl-writer.ts';
-import { KEY_NOT_IN_HSM_MESSAGE } from '#node/pki/keys/keys-error.ts';
 import {
   type CommandMeta,
   errorCode,

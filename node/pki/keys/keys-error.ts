@@ -8,9 +8,6 @@ type KeysErrorCode =
   /** The key is in an HSM and cannot be exported. */
   | 'key-stays';
 
-/** The end of an `unavailable` message when no gateway's token has the key, so that waiting will not help. */
-export const KEY_NOT_IN_HSM_MESSAGE = 'no gateway has a token with it';
-
 /** The start of an `unavailable` message when this gateway's token fails. */
 export const HSM_UNAVAILABLE_MESSAGE = 'the HSM cannot be used';
 

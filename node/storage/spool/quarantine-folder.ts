@@ -14,6 +14,7 @@ import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { PdfWait } from '#domain/mail/stages.ts';
 import type { RuleFinding } from '#domain/policy/content-facts.ts';
 import type { Method } from '#domain/policy/facts.ts';
+import { parseQuarantineReason, type QuarantineCause } from '#domain/policy/planning/quarantine-reason.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
@@ -53,12 +54,6 @@ export interface ReleaseRequest {
   /** If set, the message is bounced instead. */
   readonly sendBack?: SpoolHeader['sendBack'];
 }
-
-/** The reason shown for a message whose header marks it to be bounced. */
-export const BOUNCE_PENDING_REASON = 'being returned';
-
-/** The reason of a message that an operator has stopped before it was processed. */
-export const STOPPED = 'stopped by an administrator';
 
 type QuarantineDir = Pick<Layout, 'spoolQuarantine'>;
 type QuarantineLayout = QuarantineDir & Pick<Layout, 'spoolReady'>;
@@ -100,14 +95,19 @@ interface QuarantineEntry {
   readonly spoolId: string;
   /** Null if the sidecar was lost, which loses the metadata but not the message. */
   readonly metadata: QuarantineMetadata | null;
+  readonly cause: QuarantineCause;
+}
+
+function readEntry(layout: QuarantineDir, holdId: string, spoolId: string): QuarantineEntry {
+  const metadata = readSidecar(layout, holdId);
+  return { holdId, spoolId, metadata, cause: parseQuarantineReason(metadata?.reason ?? '') };
 }
 
 const cachedEntries = cacheWhileUnchanged(
   (spoolQuarantine): readonly QuarantineEntry[] =>
-    scanFolder({ spoolQuarantine }).map((entry) => ({
-      ...entry,
-      metadata: readSidecar({ spoolQuarantine }, entry.holdId),
-    })),
+    scanFolder({ spoolQuarantine }).map(({ holdId, spoolId }) =>
+      readEntry({ spoolQuarantine }, holdId, spoolId),
+    ),
   (entries) => entries.every(({ metadata }) => metadata !== null),
 );
 
@@ -127,9 +127,7 @@ function scanFolder(layout: QuarantineDir): { holdId: string; spoolId: string }[
 /** Returns null if no such message is quarantined. */
 export function findQuarantineEntry(layout: QuarantineLayout, holdId: string): QuarantineEntry | null {
   const spoolId = parseHoldId(holdId);
-  return spoolId !== null && isInQuarantine(layout, holdId)
-    ? { holdId, spoolId, metadata: readSidecar(layout, holdId) }
-    : null;
+  return spoolId !== null && isInQuarantine(layout, holdId) ? readEntry(layout, holdId, spoolId) : null;
 }
 
 const cachedReleaseRequests = cacheWhileUnchanged((spoolQuarantine): readonly string[] =>

@@ -11,7 +11,7 @@ import { useCan } from '#ui/auth/use-session.ts';
 import { Card } from '#ui/components/layout.tsx';
 import { TextLink } from '#ui/components/links.tsx';
 import { ItemTitle, LongText, RowTitle } from '#ui/components/text.tsx';
-import { failureText } from './failure-text.ts';
+import { failureText, parseFailure } from './failure-text.ts';
 import { LastAttempt } from './last-attempt.tsx';
 import { describeManualAction } from './message-row.tsx';
 import { NoticeDetails } from './notice-details.tsx';
@@ -87,7 +87,9 @@ type ProtectionSummary = MessageTrace['answers'][number];
 
 function sentenceKey(summary: ProtectionSummary): string {
   if (summary.kind === 'stripped') return `stripped-${summary.removed}`;
-  return summary.kind === 'held' && summary.why === 'lookup-pending' ? 'lookup' : summary.kind;
+  return summary.kind === 'held' && parseFailure(summary.why).code === 'lookup-pending'
+    ? 'lookup'
+    : summary.kind;
 }
 
 /** Explains in one sentence how a recipient's message was protected, with links to the deciding rule and the recipient's keys. */
@@ -105,7 +107,8 @@ function Summary({ summary, recipient }: { summary: ProtectionSummary; recipient
     why: 'why' in summary ? failureText(summary.why, t) : '',
   });
   const isAboutKeys =
-    summary.kind === 'not-possible' || ('why' in summary && summary.why.startsWith('recipient-key-missing'));
+    summary.kind === 'not-possible' ||
+    ('why' in summary && parseFailure(summary.why).code === 'recipient-key-missing');
   return (
     <div>
       <ItemTitle>{sentence}</ItemTitle>

@@ -4,6 +4,7 @@
  * and `silent` lists unreachable gateways.
  */
 
+import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import { formatFailure, formatResult } from '#domain/policy/reasons.ts';
 import messageTexts from '#locales/en/admin/messages.json' with { type: 'json' };
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
@@ -335,7 +336,8 @@ function formatSummary(summary: NonNullable<Trace['answers'][number]>): string {
     case 'decrypt-request':
       return 'Processed as a decryption request.';
     case 'held':
-      if (summary.why === 'lookup-pending') return 'Waiting for a key or revocation lookup.';
+      if (parseQuarantineReason(summary.why) === 'lookup-pending')
+        return 'Waiting for a key or revocation lookup.';
       return `Quarantined${summary.rule === '' ? '' : ` by ${rule}`}: ${formatFailure(summary.why)}.`;
     case 'returned':
       return `Bounced: ${formatFailure(summary.why)}.`;

@@ -1,5 +1,6 @@
 /** Recognises the errors that mean that an HSM key is missing, which no retry resolves. They arrive as text. */
-import { KEY_NOT_IN_HSM_MESSAGE } from '#node/pki/keys/keys-error.ts';
+
+import { KEY_NOT_IN_HSM_MESSAGE } from '#domain/policy/planning/quarantine-reason.ts';
 
 export const MISSING_KEY_TEXTS = [
   KEY_NOT_IN_HSM_MESSAGE,

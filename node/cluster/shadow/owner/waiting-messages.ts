@@ -13,7 +13,6 @@ import {
   isDamaged,
   listQuarantineEntries,
   quarantineFilePath,
-  STOPPED,
 } from '#node/storage/spool/quarantine-folder.ts';
 import { extractSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { QuarantinedPart } from '../protocol/progress.ts';
@@ -45,9 +44,9 @@ export function listPartsOnHold(
     const parts = isOnHold ? [...addresses, state.queueId] : [];
     messages.set(spoolId, [...(messages.get(spoolId) ?? []), ...parts]);
   }
-  for (const { spoolId, metadata } of listQuarantineEntries(layout)) {
+  for (const { spoolId, metadata, cause } of listQuarantineEntries(layout)) {
     if (!metadata) continue;
-    const addresses = metadata.reason === STOPPED || metadata.rule !== undefined ? metadata.recipients : [];
+    const addresses = cause === 'stopped' || metadata.rule !== undefined ? metadata.recipients : [];
     messages.set(spoolId, [...(messages.get(spoolId) ?? []), ...addresses]);
   }
   return messages;

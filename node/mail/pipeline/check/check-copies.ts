@@ -6,10 +6,10 @@
 
 import { decodeSubject } from '#domain/formats/mime/subject.ts';
 import type { AddressedMail, OutgoingMail } from '#domain/mail/stages.ts';
-import { belowFloorReason, type ShortfallCause } from '#domain/policy/planning/quarantine-reason.ts';
 import { type Floor, findShortfall } from '#domain/policy/planning/floor.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { meetsMinimum, minimumsOf } from '#domain/policy/planning/protection-order.ts';
+import { belowFloorReason, type ShortfallCause } from '#domain/policy/planning/quarantine-reason.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
 import { findLinkableFiles } from '#node/mail/pipeline/content/linkable-files.ts';
 import type { CheckedCopy } from '#node/mail/pipeline/contracts/checked-mail.ts';

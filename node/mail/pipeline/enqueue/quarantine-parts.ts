@@ -3,6 +3,7 @@
 import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { relevantFindings } from '#domain/mail/quarantine/quarantine-finding.ts';
 import type { ProtectedMail, QuarantinedRecipient } from '#domain/mail/stages.ts';
+import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type QuarantineReason, writeToQuarantine } from './quarantine.ts';
 
@@ -29,7 +30,7 @@ export function withNotified({ header, notices }: ProtectedMail): SpoolHeader {
 /** If TLS has failed and no method is left, a release tries it again: the recipient's server may have been repaired. */
 function withTlsRetry(header: SpoolHeader, { reason }: QuarantineReason): SpoolHeader {
   const { tlsFailure, tlsRetries = 0, ...rest } = header;
-  const lacksMethod = tlsFailure !== undefined && reason.startsWith('recipient-key-missing');
+  const lacksMethod = tlsFailure !== undefined && parseQuarantineReason(reason) === 'recipient-key-missing';
   return lacksMethod ? { ...rest, tlsRetries: tlsRetries + 1 } : header;
 }
 

@@ -2,9 +2,9 @@
 
 import type { OutgoingMail, ProtectedMail } from '#domain/mail/stages.ts';
 import type { RecipientFacts } from '#domain/policy/facts.ts';
-import { isBelowFloor } from '#domain/policy/planning/quarantine-reason.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { missingKeyNotes } from '#domain/policy/planning/plan-first-decision.ts';
+import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import { describeReasons, type Reason, reason, uniqueReasons } from '#domain/policy/reasons.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import {
@@ -103,7 +103,9 @@ function buildRecipientReport(
     ...plan.reasons,
     ...missingKeyNotes(plan, facts),
     ...collectNotes(planned),
-    ...(quarantined && isBelowFloor(quarantined.reason) ? [reason('step.belowFloor')] : []),
+    ...(quarantined && parseQuarantineReason(quarantined.reason) === 'below-floor'
+      ? [reason('step.belowFloor')]
+      : []),
   ]);
   if (quarantined) return { recipient, rule, ...reasons, end: 'hold', why: quarantined.reason, copies };
   const bounce = bounced ?? (plan.end.kind === 'back-to-sender' ? plan.end : null);

@@ -4,11 +4,11 @@ import { hash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { DecryptedMail, ParsedMail } from '#domain/mail/stages.ts';
-import { USER_UNKNOWN } from '#domain/policy/facts.ts';
 import type { FirstDecision } from '#domain/policy/first-decision.ts';
 import { encryptActions } from '#domain/policy/planning/first-decision-copies.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { isStopped, PROTECTION_LEVEL, planLevel } from '#domain/policy/planning/protection-order.ts';
+import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
 import { classify } from '#node/mail/pipeline/classify/gather-facts.ts';
 import { createRuleSetCache } from '#node/mail/pipeline/classify/rule-set-cache.ts';
@@ -101,7 +101,8 @@ async function classifyAtAcceptance(parsed: ParsedMail, isAdopted: boolean, call
 
 /** Whether the rules stop the message, whatever keys the recipient has. */
 function isStoppedByRule({ end }: RecipientPlan): boolean {
-  if (end.kind === 'hold') return end.byRule === true || end.reason.startsWith(USER_UNKNOWN);
+  if (end.kind === 'hold')
+    return end.byRule === true || parseQuarantineReason(end.reason) === 'directory-pending';
   if (end.kind === 'back-to-sender')
     return end.failure === 'no-rule-matches' || end.failure === 'mistyped-command';
   return end.kind === 'deleted';

@@ -10,16 +10,15 @@ import { isSignMethod } from '#domain/policy/facts.ts';
 import type { FirstDecision } from '#domain/policy/first-decision.ts';
 import { decidedFloor } from '#domain/policy/planning/floor.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { LOOKUP_PENDING, STOPPED } from '#domain/policy/planning/quarantine-reason.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import { extractOnHoldParts, releasedMarker } from '#node/cluster/shadow/protocol/progress.ts';
 import type { PolicyContext, PolicySnapshot } from '#node/mail/pipeline/contracts/facts.ts';
 import type { PipelinePorts } from '#node/mail/pipeline/contracts/ports.ts';
 import type { RewrittenMail } from '#node/mail/pipeline/contracts/rewritten-mail.ts';
 import { withFirstDecisions } from '#node/mail/pipeline/plan/first-decisions.ts';
-import { LOOKUP_PENDING } from '#node/mail/pipeline/plan/pending-lookups.ts';
 import { protectMessage } from '#node/mail/pipeline/protect/protect.ts';
 import { rewriteMessage, subjectCommands } from '#node/mail/pipeline/rewrite/rewrite.ts';
-import { STOPPED } from '#node/storage/spool/quarantine-folder.ts';
 import type { Outcome, QueuedCopy, RecipientOutcome, Run } from './outcome.ts';
 
 const RESUMED = 'step.firstDecision.resumed';

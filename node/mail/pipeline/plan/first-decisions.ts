@@ -7,15 +7,14 @@ import type {
   ProtectedMail,
   QuarantinedRecipient,
 } from '#domain/mail/stages.ts';
-import { USER_UNKNOWN } from '#domain/policy/facts.ts';
 import type { FirstDecision } from '#domain/policy/first-decision.ts';
 import { OVERRIDES } from '#domain/policy/overrides.ts';
 import { isConfidential } from '#domain/policy/planning/conversation-marks.ts';
 import type { RuleSetLookup } from '#domain/policy/planning/decide.ts';
 import { encryptActions, encryptedCopies } from '#domain/policy/planning/first-decision-copies.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
-import { LOOKUP_PENDING } from './pending-lookups.ts';
 
 /** By recipient. */
 export type FirstDecisions = ReadonlyMap<string, FirstDecision>;
@@ -99,7 +98,8 @@ function nextDecision(
   const isSuperseded =
     earlier?.obstacle && quarantined.rule !== undefined && quarantined.rule !== OVERRIDES.firstDecision;
   if (earlier && !isSuperseded) return earlier;
-  const isUndecided = quarantined.reason === LOOKUP_PENDING || quarantined.reason.startsWith(USER_UNKNOWN);
+  const cause = parseQuarantineReason(quarantined.reason);
+  const isUndecided = cause === 'lookup-pending' || cause === 'directory-pending';
   const isSkippable = quarantined.rule === plan.rule || quarantined.rule === OVERRIDES.unreadable;
   const protects = encryptActions(decision.passes).length + decision.encrypted.length > 0;
   if (isUndecided || isSkippable || !protects) return undefined;

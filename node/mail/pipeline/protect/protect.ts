@@ -23,8 +23,8 @@ import {
   responsibleSender,
 } from '#domain/mail/stages.ts';
 import type { Method } from '#domain/policy/facts.ts';
-import { isBelowFloor } from '#domain/policy/planning/quarantine-reason.ts';
 import { type Copy, contentEncryption } from '#domain/policy/planning/plan.ts';
+import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import { joinReasons, type Reason } from '#domain/policy/reasons.ts';
 import { checkCopies } from '#node/mail/pipeline/check/check-copies.ts';
 import { withoutBackscatter } from '#node/mail/pipeline/contracts/bounce-policy.ts';
@@ -99,7 +99,9 @@ export async function protectMessage(
   );
   // Nothing else of a plan is carried out if one of its copies has failed the check.
   const belowFloor = new Set(
-    quarantined.filter(({ reason }) => isBelowFloor(reason)).map(({ recipient }) => recipient.address),
+    quarantined
+      .filter(({ reason }) => parseQuarantineReason(reason) === 'below-floor')
+      .map(({ recipient }) => recipient.address),
   );
   const plans = message.plans.filter(({ recipient }) => !belowFloor.has(recipient));
   for (const [recipient, { response }] of message.passwords) {

@@ -9,18 +9,16 @@
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { directClaim } from '#domain/mail/author.ts';
-import { isSignMethod, type Method, type SignMethod, USER_UNKNOWN } from '#domain/policy/facts.ts';
-import { CLIENT_KEY_MISSING, SMS_FAILURES } from '#domain/policy/steps/encryption.ts';
+import { isSignMethod, type Method, type SignMethod } from '#domain/policy/facts.ts';
+import { BOUNCE_PENDING_REASON, type QuarantineCause } from '#domain/policy/planning/quarantine-reason.ts';
 import { type MailContext, withSealedFile } from '#node/mail/context/context.ts';
 import type { FactsRequest } from '#node/mail/pipeline/contracts/facts.ts';
 import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { type QuarantineReason, writeToQuarantine } from '#node/mail/pipeline/enqueue/quarantine.ts';
-import { LOOKUP_PENDING } from '#node/mail/pipeline/plan/pending-lookups.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import {
-  BOUNCE_PENDING_REASON,
   cancelRelease,
   findQuarantineEntry,
   listQuarantineEntries,
@@ -40,11 +38,11 @@ const RECHECK_MS = 5 * MINUTE_MS;
 export interface ReleasePorts extends Pick<MailContext, 'layout' | 'nowMs' | 'log'> {
   /** Increases with the event log, and when recipients are split off to wait for a lookup. */
   readonly position: () => bigint;
-  /** The methods now available for a recipient. `clientKeysOnly` restricts them to the keys of the user's own mail client. */
+  /** The methods now available for a recipient that overcome the cause of the quarantine. */
   readonly findAvailableMethods: (
     address: string,
-    clientKeysOnly: boolean,
-    quarantined: Pick<QuarantineMetadata, 'sender' | 'heldAtMs' | 'reason'>,
+    cause: QuarantineCause,
+    quarantined: Pick<QuarantineMetadata, 'sender' | 'heldAtMs'>,
   ) => Promise<readonly Method[]>;
   /** Whether a key server that is due to be queried again has a result for this recipient. */
   readonly hasNewKeys: (address: string, methods: readonly SignMethod[]) => Promise<boolean>;
@@ -66,9 +64,9 @@ export function releaseJob(ports: ReleasePorts): Job {
     if (position === checkedPosition && ports.nowMs() - checkedMs < RECHECK_MS) return;
     checkedMs = ports.nowMs();
     let allDone = true;
-    for (const { holdId, metadata } of listQuarantineEntries(ports.layout)) {
+    for (const { holdId, metadata, cause } of listQuarantineEntries(ports.layout)) {
       const reason = metadata
-        ? await findReleaseReason(ports, metadata)
+        ? await findReleaseReason(ports, metadata, cause)
         : 'an earlier release was interrupted';
       if (reason !== null && !release(ports, holdId, reason)) allDone = false;
     }
@@ -84,7 +82,7 @@ async function tryApplyRequest(
   holdId: string,
 ): Promise<boolean> {
   const request = readReleaseRequest(layout, holdId);
-  const isBeingBounced = findQuarantineEntry(layout, holdId)?.metadata?.reason === BOUNCE_PENDING_REASON;
+  const isBeingBounced = findQuarantineEntry(layout, holdId)?.cause === 'bounce-pending';
   if (request.pastRule === null && !request.sendBack && !isBeingBounced) return true;
   try {
     await applyRequest(holdId, request);
@@ -101,20 +99,17 @@ async function tryApplyRequest(
 async function findReleaseReason(
   { findAvailableMethods, hasNewKeys, areResolved }: ReleasePorts,
   quarantined: QuarantineMetadata,
+  cause: QuarantineCause,
 ): Promise<string | null> {
   const { waitsFor = [], sender, recipients } = quarantined;
-  if (quarantined.reason === LOOKUP_PENDING) return 'returned to the spool to wait for a lookup';
-  if (quarantined.reason.startsWith(USER_UNKNOWN))
+  if (cause === 'lookup-pending') return 'returned to the spool to wait for a lookup';
+  if (cause === 'directory-pending')
     return (await areResolved([...(sender ? [sender] : []), ...recipients]))
       ? 'the directory is available again'
       : null;
   if (waitsFor.length === 0) return null;
   for (const address of quarantined.recipients) {
-    const methods = await findAvailableMethods(
-      address,
-      quarantined.reason.startsWith(CLIENT_KEY_MISSING),
-      quarantined,
-    );
+    const methods = await findAvailableMethods(address, cause, quarantined);
     if (waitsFor.some((method) => methods.includes(method))) return 'the recipient key is available';
     const keyMethods = waitsFor.filter(isSignMethod);
     if (keyMethods.length > 0 && (await hasNewKeys(address, keyMethods)))
@@ -135,8 +130,8 @@ export const createMethodFinder =
   ({ webmail }: Pick<ReadModels, 'webmail'>, callMain: CallMain): ReleasePorts['findAvailableMethods'] =>
   async (
     address,
-    clientKeysOnly,
-    { sender: quarantinedSender, heldAtMs: receivedAtMs, reason },
+    cause,
+    { sender: quarantinedSender, heldAtMs: receivedAtMs },
   ): Promise<readonly Method[]> => {
     const sender = webmail.hasServers() ? quarantinedSender : null;
     const base = { sender, claim: directClaim(null), zone: 'inside', receivedAtMs } as const;
@@ -144,10 +139,10 @@ export const createMethodFinder =
     // The message keeps waiting while a certificate's revocation status is unavailable.
     const facts = await callMain('facts', request).catch(nullIfUnavailable);
     const [recipientFacts] = facts?.recipients ?? [];
+    const clientKeysOnly = cause === 'client-key-missing';
     const keys = clientKeysOnly ? recipientFacts?.client : recipientFacts;
     if (recipientFacts?.exactProfile) return keys?.certificate ? ['smime'] : [];
-    const needsSms = Object.values(SMS_FAILURES).some((failure) => reason.startsWith(failure));
-    const canSignIn = !needsSms || recipientFacts?.sms === 'possible';
+    const canSignIn = cause !== 'sms-impossible' || recipientFacts?.sms === 'possible';
     return [
       ...(keys?.certificate ? ['smime' as const] : []),
       ...(keys?.openPgpKey ? ['openpgp' as const] : []),

@@ -12,7 +12,6 @@ import { fieldsNamed } from '#domain/formats/mime/header.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { isRewrittenSender } from '#domain/mail/author.ts';
-import { USER_UNKNOWN } from '#domain/policy/facts.ts';
 import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { getAddressLanguage, type MailContext, withSealedFile } from '#node/mail/context/context.ts';
 import { wasQuarantined } from '#node/mail/pipeline/contracts/ports.ts';
@@ -20,7 +19,6 @@ import { parseHeaderOnly } from '#node/mail/pipeline/enqueue/manual-bounce.ts';
 import { buildQueueHeader } from '#node/mail/pipeline/enqueue/queue-header.ts';
 import { createReportEnqueuer, UNPROCESSED_TEXTS } from '#node/mail/send/reports.ts';
 import { localResult } from '#node/mail/smtp-client/delivery-result.ts';
-import { mayBePermanent } from '#node/mail/workers/fault.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
@@ -111,10 +109,9 @@ export function createDelayNotices(ports: DelayNoticePorts): DelayNotices {
 /** The files of each waiting message. Those in the quarantine count if they are there for want of a service, not by a decision. */
 function listWaitingFiles({ layout, reasons }: DelayNoticePorts): Map<string, string[]> {
   const files = new Map([...reasons.keys()].map((spoolId) => [spoolId, [spoolFilePath(layout, spoolId)]]));
-  for (const { holdId, spoolId, metadata } of listQuarantineEntries(layout)) {
-    if (!metadata || metadata.rule !== undefined) continue;
-    const { reason } = metadata;
-    if (reason.startsWith(USER_UNKNOWN) || mayBePermanent({ code: 'unavailable', message: reason }))
+  for (const { holdId, spoolId, metadata, cause } of listQuarantineEntries(layout)) {
+    if (metadata?.rule !== undefined) continue;
+    if (cause === 'directory-pending' || cause === 'hsm-key-lost' || cause === 'reader-starved')
       files.set(spoolId, [...(files.get(spoolId) ?? []), quarantineFilePath(layout, holdId)]);
   }
   return files;

@@ -9,7 +9,7 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isBelowFloor } from '#domain/policy/planning/quarantine-reason.ts';
+import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import { createProgressClient } from '#node/cluster/shadow/clients/progress-client.ts';
 import { removePriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { watchSpoolPolicy } from '#node/cluster/shadow/protocol/spool-policy.ts';
@@ -58,7 +58,9 @@ export function createMessageFinisher(layout: Layout, recycler: FileRecycler, lo
     onReportQueued: (spoolId, queueId) => progress.notify({ type: 'reported', spoolId, queueId }),
     onProofsIssued: (queueId) => progress.notify({ type: 'dequeued', spoolId: toSpoolId(queueId), queueId }),
     async finish(job, { recipients, reports }, markers) {
-      for (const reason of new Set(recipients.map(({ why }) => why).filter(isBelowFloor)))
+      for (const reason of new Set(
+        recipients.map(({ why }) => why).filter((why) => parseQuarantineReason(why) === 'below-floor'),
+      ))
         log.error(
           { spoolId: job.spoolId, reason },
           'quarantined a message with less protection than required',

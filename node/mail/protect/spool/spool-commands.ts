@@ -2,8 +2,10 @@
  * Serves the admin API's calls for spooled messages: their envelopes, their deferral reasons, and operator commands.
  * A command never interrupts a worker, so it takes effect completely or not at all.
  */
+
 import { existsSync } from 'node:fs';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { STOPPED } from '#domain/policy/planning/quarantine-reason.ts';
 import { readPriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { extractNotices } from '#node/cluster/shadow/protocol/progress.ts';
 import { withSealedFile } from '#node/mail/context/context.ts';
@@ -13,7 +15,7 @@ import type { SpoolCalls, SpooledEnvelope } from '#node/mail/protect/port/spool-
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { type SystemQueuePorts, writeSystemEntries } from '#node/storage/queue/queue-writer.ts';
-import { removeStaleQuarantineEntries, STOPPED } from '#node/storage/spool/quarantine-folder.ts';
+import { removeStaleQuarantineEntries } from '#node/storage/spool/quarantine-folder.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import { isSpoolId, spoolFilePath } from '#node/storage/spool/spool-id.ts';
 import type { Dispatcher } from './dispatcher.ts';

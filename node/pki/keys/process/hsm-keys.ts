@@ -5,16 +5,18 @@
  * If none can, the result is `unavailable` and the caller waits; another key is never substituted. The ciphertext
  * affects neither an operation's route nor its outcome: an invalid one yields random bytes (see `unwrapRsa`).
  */
+
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { HsmKeyUris, HsmParts, MovedKey } from '#domain/pki/keys/key-record.ts';
+import { KEY_NOT_IN_HSM_MESSAGE } from '#domain/policy/planning/quarantine-reason.ts';
 import { verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import { hsmKeyType, toHsmKeyType } from '#node/pki/hsm/key-types.ts';
 import type { HsmKeyType, HsmPort } from '#node/pki/hsm/port.ts';
 import type { ForwardedOperationsPort, HsmOperation, HsmResult } from '#node/pki/keys/forwarding-port.ts';
 import { type ForwardingPort, operationTimeoutMs } from '#node/pki/keys/forwarding-port.ts';
-import { KEY_NOT_IN_HSM_MESSAGE, KeysError } from '#node/pki/keys/keys-error.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type {
   GeneratedHsmKey,
   HsmKeyTestResult,

@@ -1,5 +1,6 @@
 /** The canonical status of each recipient, and of the message as a whole. Every list, page and command shows these. Pure. */
 
+import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import { QUARANTINED } from '#node/storage/queue/queue-state.ts';
 
 /** In order of precedence: a message has the status of the recipient who most needs attention. */
@@ -101,7 +102,7 @@ export function recipientStatus(decided: DecidedRecipient, decidedAtMs: number):
   if (end === 'hold') {
     if (actions.some(({ act }) => act === 'dropped')) return 'deleted';
     const isReleased = actions.some(({ atMs }) => atMs > decidedAtMs);
-    return isReleased || why === 'lookup-pending' ? 'processing' : 'quarantined';
+    return isReleased || parseQuarantineReason(why) === 'lookup-pending' ? 'processing' : 'quarantined';
   }
   // An email with a PDF, or with a link to its attachments, stays delivered.
   const isOnlyOnline = copies.every(({ webmail }) => webmail?.part === undefined);

@@ -5,7 +5,7 @@
  */
 
 import type { Verdict } from '#domain/mail/structure/verdict.ts';
-import { isBelowFloor } from '#domain/policy/planning/quarantine-reason.ts';
+import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { NoticePurpose } from '#node/storage/trace/notice-trace.ts';
 import type { WebmailCopyTrace } from '#node/storage/trace/sent-messages.ts';
@@ -229,4 +229,7 @@ export function toMessageRow(trace: MessageTrace): MessageRow {
 }
 
 /** A pending lookup and the last check quarantine a message whatever its rule says. */
-export const mayBeDueToRule = (why: string): boolean => why !== 'lookup-pending' && !isBelowFloor(why);
+export function mayBeDueToRule(why: string): boolean {
+  const cause = parseQuarantineReason(why);
+  return cause !== 'lookup-pending' && cause !== 'below-floor';
+}

@@ -4,13 +4,15 @@
  *
  * Only `protect` can decrypt them. While it is unavailable, the envelope comes from the trace.
  */
+
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { STOPPED } from '#domain/policy/planning/quarantine-reason.ts';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import type { SpoolCalls, SpooledEnvelope } from '#node/mail/protect/port/spool-calls.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
-import { listQuarantineEntries, STOPPED } from '#node/storage/spool/quarantine-folder.ts';
+import { listQuarantineEntries } from '#node/storage/spool/quarantine-folder.ts';
 import {
   parseSpoolFileName,
   parseSpoolIdTime,
@@ -96,8 +98,8 @@ export function createSpoolView({ layout, protect, traces }: SpoolPorts) {
   function buildEntries(ids: readonly string[], getReason: (id: string) => string): SpooledMessage[] {
     const listedIds = new Set(ids);
     const stopped = listQuarantineEntries(layout).flatMap(
-      ({ holdId, spoolId, metadata }): SpooledMessage[] => {
-        if (metadata?.reason !== STOPPED) return [];
+      ({ holdId, spoolId, metadata, cause }): SpooledMessage[] => {
+        if (!metadata || cause !== 'stopped') return [];
         const queueId = listedIds.has(spoolId) ? holdId : unprocessedQueueId(spoolId);
         listedIds.add(spoolId);
         const envelope = { ...metadata, mayBounce: metadata.sender !== null };

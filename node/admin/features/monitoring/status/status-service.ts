@@ -3,7 +3,6 @@
 import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PdfWait } from '#domain/mail/stages.ts';
-import { isBelowFloor } from '#domain/policy/planning/quarantine-reason.ts';
 import { buildLimitRows } from '#node/admin/features/mail/connection-rules/connection-rules-service.ts';
 import { createRiskReader } from '#node/admin/features/pki/key-availability/risk-reader.ts';
 import { createClusterSummary } from '#node/admin/features/system/cluster/cluster-members.ts';
@@ -111,7 +110,7 @@ export function statusService(
           waiting: countFiles(layout.spoolReady, '.sgf'),
           held: quarantineEntries.length + quarantinedInQueue,
           damaged: quarantineEntries.filter(({ holdId }) => isDamaged(holdId)).length,
-          belowFloor: quarantineEntries.filter(({ metadata }) => isBelowFloor(metadata?.reason ?? '')).length,
+          belowFloor: quarantineEntries.filter(({ cause }) => cause === 'below-floor').length,
           undecided:
             quarantineEntries.filter((item) => !isDamaged(item.holdId) && !item.metadata?.pdfWait).length +
             quarantinedInQueue,

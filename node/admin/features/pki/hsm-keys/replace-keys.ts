@@ -3,9 +3,11 @@
  *
  * What is left to do follows from the event log, so an interrupted replacement continues when it is repeated.
  */
+
 import { randomUUID } from 'node:crypto';
 import type { Message } from '#domain/kernel/text/message.ts';
 import type { KeyDetails, KeyUsage } from '#domain/pki/keys/key-record.ts';
+import { KEY_NOT_IN_HSM_MESSAGE, parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import type { DkimRecord } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import {
@@ -19,7 +21,6 @@ import { createKeyUseLookup } from '#node/admin/features/pki/key-availability/ke
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { PAGE_ROWS_MAX } from '#node/admin/server/api/page-input.ts';
 import { awaitReadModels, throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import { KEY_NOT_IN_HSM_MESSAGE } from '#node/pki/keys/keys-error.ts';
 import { errorCode, isUnavailable } from '#node/storage/ledger/execute.ts';
 import { ownerName } from '#projections/own-keys.ts';
 import { requireKey } from './import-keys.ts';
@@ -163,7 +164,7 @@ async function releaseMessages({ queue, models }: ReplaceKeysDeps, actor: Actor)
   do {
     const page = await queue.listQuarantinedEverywhere({ ...filters, after, limit: PAGE_ROWS_MAX });
     const waiting = page.rows.filter(
-      ({ rule, reason }) => rule === null && reason.endsWith(KEY_NOT_IN_HSM_MESSAGE),
+      ({ rule, reason }) => rule === null && parseQuarantineReason(reason) === 'hsm-key-lost',
     );
     ids.push(...waiting.map(({ holdId }) => holdId));
     isComplete &&= page.silent.length + page.partial.length === 0;

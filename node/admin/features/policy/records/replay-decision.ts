@@ -5,10 +5,11 @@
 
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import { type EvaluatedRule, explainRules } from '#domain/policy/analysis/explain.ts';
-import { getDirection, type RecipientFacts, USER_UNKNOWN } from '#domain/policy/facts.ts';
+import { getDirection, type RecipientFacts } from '#domain/policy/facts.ts';
 import { type DecisionView, decide, singleRecipientView } from '#domain/policy/planning/decide.ts';
 import type { DecisionRecord } from '#domain/policy/planning/decision-record.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { parseQuarantineReason, USER_UNKNOWN } from '#domain/policy/planning/quarantine-reason.ts';
 import { effectiveFacts } from '#domain/policy/planning/variants.ts';
 import { describeReasons, formatReason, type Reason } from '#domain/policy/reasons.ts';
 import { serialiseFacts } from '#domain/policy/recorded-facts.ts';
@@ -105,7 +106,8 @@ function listEvaluatedRules(
 
 /** The plan without its explanatory texts, whose wording may change between versions. */
 function withoutWording({ reasons: _, awaitsLookup, inDoubt, end, ...plan }: RecipientPlan): RecipientPlan {
-  const isUnknown = end.kind === 'hold' && inDoubt && end.reason.startsWith(`${USER_UNKNOWN}:`);
+  const isUnknown =
+    end.kind === 'hold' && inDoubt && parseQuarantineReason(end.reason) === 'directory-pending';
   return {
     ...plan,
     end: isUnknown ? { ...end, reason: USER_UNKNOWN } : end,

@@ -1,4 +1,5 @@
 /** `sealgate hsm replace-keys` with a real log, `keys` process and token (SoftHSM), on the first gateway of a pair. */
+
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
@@ -11,6 +12,7 @@ import { ROOT_CA_ID } from '#domain/pki/certificates/certificate-authority.ts';
 import { ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { type KeyStoragePolicy, keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
+import { KEY_NOT_IN_HSM_MESSAGE } from '#domain/policy/planning/quarantine-reason.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { replaceKeysCommand } from '#node/admin/cli/commands/hsm-replace-keys.ts';
@@ -33,7 +35,6 @@ import { replaceRoot } from '#node/pki/ca/replace-root.ts';
 import { findProofCaChain } from '#node/pki/delivery-proofs/issue-proof.ts';
 import { collectKeysToSend } from '#node/pki/keyring/keys-to-send.ts';
 import { listDecryptionCertificates, listDecryptionOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
-import { KEY_NOT_IN_HSM_MESSAGE } from '#node/pki/keys/keys-error.ts';
 import { watchCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';

@@ -1,19 +1,19 @@
 /** Who is notified of a message that waits before the queue, when, and how often. */
+
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, it } from 'node:test';
 import { toOctets } from '#domain/formats/mime/octets.ts';
+import { KEY_NOT_IN_HSM_MESSAGE, STOPPED } from '#domain/policy/planning/quarantine-reason.ts';
 import { writePriorProgress } from '#node/cluster/shadow/protocol/prior-progress.ts';
 import { writeToQuarantine } from '#node/mail/pipeline/enqueue/quarantine.ts';
 import { buildQueueHeader } from '#node/mail/pipeline/enqueue/queue-header.ts';
 import { createDelayNotices } from '#node/mail/protect/spool/delay-notices.ts';
 import { newAttempt } from '#node/mail/send/attempts/attempt.ts';
-import { KEY_NOT_IN_HSM_MESSAGE } from '#node/pki/keys/keys-error.ts';
 import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
-import { STOPPED } from '#node/storage/spool/quarantine-folder.ts';
 import { importBoxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile, Sealer } from '#node/storage/spool/sealed-file.ts';
 import { newSpoolId, spoolFilePath } from '#node/storage/spool/spool-id.ts';

@@ -2,12 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
 import { createMethodFinder } from '#node/mail/protect/quarantine/release-watcher.ts';
 
 const methods = (reason: string, sms?: string) =>
   createMethodFinder({ webmail: { hasServers: () => true } } as never, async () => ({
     recipients: [{ webmail: { unavailableReason: '' }, sms }],
-  }))('bob@partner.example', false, { sender: 'alice@example.org', heldAtMs: 0, reason });
+  }))('bob@partner.example', parseQuarantineReason(reason), { sender: 'alice@example.org', heldAtMs: 0 });
 
 it('counts webmail only once the SMS that a message waits for is possible', async () => {
   assert.deepEqual(await methods('phone-number-missing', 'no-number'), []);
@@ -22,7 +23,7 @@ it('counts only S/MIME for a recipient with a strict profile', async () => {
       recipients: [
         { exactProfile: 'edi-energy', webmail: { unavailableReason: '' }, openPgpKey: {}, ...keys },
       ],
-    }))('bob@partner.example', false, { sender: 'alice@example.org', heldAtMs: 0, reason: '' });
+    }))('bob@partner.example', 'recipient-key-missing', { sender: 'alice@example.org', heldAtMs: 0 });
   assert.deepEqual(await withKeys({}), []);
   assert.deepEqual(await withKeys({ certificate: {} }), ['smime']);
 });
