@@ -7,8 +7,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import type { MessagePage } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
+import type { MessagePage } from '#node/history/traces/queries/cluster-traces.ts';
 import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';
 import { addDomain, ScratchCluster } from '#test/support/cluster/run-cluster.ts';
 import { freePort } from '#test/support/free-port.ts';

@@ -7,14 +7,14 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
-import type { MessagePage } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { MonthlyReport } from '#node/admin/features/monitoring/reports/reports-types.ts';
 import type {
   DraftComparison,
   Replay,
   RuleHits,
 } from '#node/admin/features/policy/decisions/decisions-service.ts';
-import type { HistoryStatus } from '#node/admin/features/system/history/history-status.ts';
+import type { HistoryStatus } from '#node/history/replication/history-status.ts';
+import type { MessagePage } from '#node/history/traces/queries/cluster-traces.ts';
 import { listRecordFiles } from '#node/storage/decisions/record-file.ts';
 import { listDecisionFolders } from '#node/storage/history/copy-layout.ts';
 import { killWithEtcd } from '#test/support/cluster/kill-gateway.ts';

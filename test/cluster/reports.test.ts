@@ -9,7 +9,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { MonthlyReport } from '#node/admin/features/monitoring/reports/reports-types.ts';
-import type { HistoryStatus } from '#node/admin/features/system/history/history-status.ts';
+import type { HistoryStatus } from '#node/history/replication/history-status.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import type { Gateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';

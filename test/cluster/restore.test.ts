@@ -8,7 +8,7 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { generateAgeKey } from '#node/admin/backup/format/age-file.ts';
-import type { HistoryStatus } from '#node/admin/features/system/history/history-status.ts';
+import type { HistoryStatus } from '#node/history/replication/history-status.ts';
 import { stopEtcdMembers } from '#test/support/cluster/process-watchdog.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { untilTwoCopies } from '#test/support/cluster/two-copies.ts';

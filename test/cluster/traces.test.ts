@@ -8,13 +8,13 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
+import type { ClusterQuarantineList } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { HistoryStatus } from '#node/history/replication/history-status.ts';
 import type {
   MailFlow,
   MessagePage,
   MessageTraceResult,
-} from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { ClusterQuarantineList } from '#node/admin/features/mail/queue/queue-types.ts';
-import type { HistoryStatus } from '#node/admin/features/system/history/history-status.ts';
+} from '#node/history/traces/queries/cluster-traces.ts';
 import { stopEtcdMembers } from '#test/support/cluster/process-watchdog.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '#test/support/cluster/run-cluster.ts';
 import { childrenOf } from '#test/support/fault/process-tree.ts';

@@ -9,7 +9,6 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import type { SignIn } from '#node/admin/features/access/operators/sign-in.ts';
-import type { MailFlowCounters } from '#node/admin/features/mail/messages/flow-tally.ts';
 import { scannerMetrics } from '#node/admin/features/mail/scanners/scanner-metrics.ts';
 import type { ScannersService } from '#node/admin/features/mail/scanners/scanners-service.ts';
 import { formatFlowMetrics } from '#node/admin/features/monitoring/metrics/flow-metrics.ts';
@@ -18,6 +17,7 @@ import type { GatewayStatus, StatusService } from '#node/admin/features/monitori
 import { CLUSTER_CONDITIONS } from '#node/admin/features/system/cluster/cluster-condition.ts';
 import type { ClusterSummary } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { MailFlowCounters } from '#node/history/traces/flow/flow-tally.ts';
 import { isLoopbackPeer } from '#node/platform/auth/peer-list.ts';
 import type { DrillResponder } from '#node/platform/http/drill-responder.ts';
 import { isProxied } from '#node/platform/proxy-protocol/listener.ts';

@@ -39,10 +39,6 @@ import { createMailboxService } from '#node/admin/features/mail/demo/mailbox-ser
 import { createDevicesService } from '#node/admin/features/mail/devices/devices-service.ts';
 import { createDkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import { createEdiscoveryService } from '#node/admin/features/mail/ediscovery/ediscovery-service.ts';
-import {
-  createClusterTraces,
-  type QueryGateways,
-} from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { withReleaseApproval } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import { holdMessagesForKey } from '#node/admin/features/mail/queue/key-holds.ts';
 import type { OfflineConflicts } from '#node/admin/features/mail/queue/offline-conflicts.ts';
@@ -88,7 +84,6 @@ import { publicRootsService } from '#node/admin/features/pki/public-roots/public
 import { timeStampsService } from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
 import { decisionsService } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { noticesService } from '#node/admin/features/policy/notices/notices-service.ts';
-import type { createRecordReader } from '#node/admin/features/policy/records/record-reader.ts';
 import {
   conversationAlerts,
   conversationCatchUpAlerts,
@@ -107,7 +102,6 @@ import {
 } from '#node/admin/features/system/divergences/divergences-service.ts';
 import { createFailoverDrill } from '#node/admin/features/system/drill/drill-service.ts';
 import { endpointsService } from '#node/admin/features/system/endpoints/endpoints-service.ts';
-import type { HistorySurvey } from '#node/admin/features/system/history/history-survey.ts';
 import { systemAlerts } from '#node/admin/features/system/host/local-host.ts';
 import { systemService } from '#node/admin/features/system/host/system-service.ts';
 import { logSettingsService } from '#node/admin/features/system/log-settings/log-settings-service.ts';
@@ -116,7 +110,6 @@ import {
   networkAlerts,
   networkService,
 } from '#node/admin/features/system/network/network-service.ts';
-import type { Retention } from '#node/admin/features/system/retention/retention.ts';
 import { createServerCertificates } from '#node/admin/features/system/server-certificates/server-certificates.ts';
 import { addressAlerts } from '#node/admin/features/system/service-address/address-alerts.ts';
 import type { AddressMonitor } from '#node/admin/features/system/service-address/address-monitor.ts';
@@ -130,20 +123,22 @@ import { directoryService } from '#node/admin/features/users/directory/directory
 import { directoriesService } from '#node/admin/features/users/directory-sync/directories-service.ts';
 import type { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { erasureService, findErasedPlaceholder } from '#node/admin/features/users/erasure/erasure-service.ts';
-import type { EraseLocally } from '#node/admin/features/users/erasure/local-erasure.ts';
 import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { externalUsersService } from '#node/admin/features/users/users/external-users-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import type { AlertSource, AlertSources } from '#node/admin/server/api/alert-source.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
-import type { ListHistoryCopies } from '#node/admin/server/api/history-copies.ts';
 import type { OfflineActionDeps } from '#node/admin/server/api/offline-actions.ts';
-import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
 import type { createClusterClient } from '#node/cluster/administration/client.ts';
 import type { createPeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import type { ListHistoryCopies } from '#node/cluster/requests/history-copies.ts';
+import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import type { OcrCalls } from '#node/formats/inspection/ocr-state.ts';
+import type { createRecordReader } from '#node/history/decisions/record-reader.ts';
+import type { HistorySurvey } from '#node/history/replication/history-survey.ts';
+import { createClusterTraces, type QueryGateways } from '#node/history/traces/queries/cluster-traces.ts';
 import { createInstaller } from '#node/host/upgrade/installer.ts';
 import { createDirectoryCache } from '#node/mail/directory/directory-cache.ts';
 import { createDryRunLookups } from '#node/mail/pipeline/dry-run/dry-run-lookups.ts';
@@ -155,6 +150,8 @@ import type { createValidateClient } from '#node/pki/revocation/client.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { canDownloadRoots } from '#node/pki/validation/root-download.ts';
 import type { createFetchClient } from '#node/platform/fetch/client.ts';
+import type { EraseLocally } from '#node/privacy/erasure/local-erasure.ts';
+import type { Retention } from '#node/privacy/retention/retention.ts';
 import type { openJournal } from '#node/storage/trace/journal.ts';
 import type { AccessRules } from './api/access-rules.ts';
 

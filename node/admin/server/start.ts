@@ -8,13 +8,6 @@ import { openLocalStore } from '#node/admin/features/access/operators/local-stor
 import { createSessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
 import { createCorrespondenceCheck } from '#node/admin/features/access/organisations/scoped-mail.ts';
 import { unrecordedCountHandler } from '#node/admin/features/audit/log-export/missing-events.ts';
-import { serveDeliveries } from '#node/admin/features/mail/messages/find-deliveries.ts';
-import { openLocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
-import {
-  createGatewayQuerier,
-  serveTraces,
-  withHistoryCopies,
-} from '#node/admin/features/mail/messages/query-gateways.ts';
 import { createClusterQueue, queueHandlers } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import { createLocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
 import { watchOfflineConflicts } from '#node/admin/features/mail/queue/offline-conflicts.ts';
@@ -26,21 +19,26 @@ import { createSampler } from '#node/admin/features/monitoring/incidents/sampler
 import { createLocalReports, reportHandlers } from '#node/admin/features/monitoring/reports/local-reports.ts';
 import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
 import { gatewayCountsHandler } from '#node/admin/features/monitoring/status/local-counts.ts';
-import { createLocalRecords, createRecordReader } from '#node/admin/features/policy/records/record-reader.ts';
 import { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { endpointsHandler } from '#node/admin/features/system/endpoints/known-gateways.ts';
-import { openHistory } from '#node/admin/features/system/history/open-history.ts';
-import { createRetention } from '#node/admin/features/system/retention/retention.ts';
 import { createAddressMonitor } from '#node/admin/features/system/service-address/address-monitor.ts';
 import { detectFileEdits } from '#node/admin/features/system/settings/file-edits.ts';
 import { createReadScheduler } from '#node/admin/features/users/directory-sync/synchronise.ts';
-import { createLocalErasure } from '#node/admin/features/users/erasure/local-erasure.ts';
-import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
-import { createOtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { createClusterClient } from '#node/cluster/administration/client.ts';
 import { createPeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
+import { createOtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
+import { createLocalRecords, createRecordReader } from '#node/history/decisions/record-reader.ts';
+import { openHistory } from '#node/history/replication/open-history.ts';
+import { serveDeliveries } from '#node/history/traces/lookups/find-deliveries.ts';
+import { openLocalTraces } from '#node/history/traces/queries/local-traces.ts';
+import {
+  createGatewayQuerier,
+  serveTraces,
+  withHistoryCopies,
+} from '#node/history/traces/queries/query-gateways.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { createProtectClient, createSystemQueueClient } from '#node/mail/protect/port/client.ts';
 import { createPublicKeysBackend } from '#node/partners/key-server/backend/public-keys.ts';
@@ -56,6 +54,8 @@ import type { ProcessContext, StartProcess } from '#node/platform/runtime/runnin
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { waitFor } from '#node/platform/runtime/wait-for.ts';
+import { createLocalErasure } from '#node/privacy/erasure/local-erasure.ts';
+import { createRetention } from '#node/privacy/retention/retention.ts';
 import { createLedgerClient } from '#node/storage/ledger/client.ts';
 import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';

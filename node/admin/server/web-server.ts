@@ -18,8 +18,6 @@ import { getSignInPolicy } from '#node/admin/features/access/operators/sign-in-d
 import type { ServiceView } from '#node/admin/features/access/organisations/scoped-services.ts';
 import { serveLogDownload } from '#node/admin/features/audit/log-export/log-download.ts';
 import { serveMailboxFiles } from '#node/admin/features/mail/demo/mailbox-files.ts';
-import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { MailFlowCounters } from '#node/admin/features/mail/messages/flow-tally.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type CallLimits, createCallLimits } from '#node/admin/server/api/call-limits.ts';
 import type { AdminContext, AdminServices, Caller } from '#node/admin/server/api/context.ts';
@@ -39,6 +37,8 @@ import { createSecurityLog, type SecurityLog } from '#node/admin/server/api/secu
 import type { ChangeWatcher } from '#node/admin/server/api/unconfirmed-change.ts';
 import { serveRestApi } from '#node/admin/server/rest/rest-server.ts';
 import { mayReadMetrics } from '#node/admin/server/rest/token-caller.ts';
+import type { MailFlowCounters } from '#node/history/traces/flow/flow-tally.ts';
+import type { ClusterTraces } from '#node/history/traces/queries/cluster-traces.ts';
 import { type PublicationFinder, servePublications } from '#node/partners/key-server/serve-publications.ts';
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import { loadListenerCertificate } from '#node/pki/tls/listener-certificate.ts';

@@ -21,9 +21,9 @@ export const PEER_ACTION_TIMEOUT_MS = 10_000;
 
 /** The calls that local processes make to `peer` to reach other gateways. Queries are passed as JSON. */
 export interface PeerProxyPort extends ForwardingPort {
-  /** JSON request and response (node/admin/features/mail/messages/trace-query.ts). Returns null if the gateway does not respond. */
+  /** JSON request and response (node/history/traces/queries/trace-query.ts). Returns null if the gateway does not respond. */
   trace(request: { node: string; query: string; timeoutMs?: number | undefined }): string | null;
-  /** Like `trace`, for queue queries and all other requests between admin servers (node/admin/server/api/gateway-requests.ts). */
+  /** Like `trace`, for queue queries and all other requests between admin servers (node/cluster/requests/gateway-requests.ts). */
   adminRequest(request: { node: string; query: string; timeoutMs: number }): string | null;
   /** Returns null if the gateway, which may be this one, does not respond. */
   getDrainState(request: { node: string }): DrainState | null;

@@ -2,9 +2,9 @@
 
 import { readFileSync } from 'node:fs';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
-import type { MessagePage } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { MessageRow } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
+import type { MessageRow } from '#node/history/traces/model/trace-model.ts';
+import type { MessagePage } from '#node/history/traces/queries/cluster-traces.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { until } from '#test/support/gateway/until.ts';
 import { mailAuthority } from './mail-authority.ts';

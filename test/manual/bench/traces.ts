@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { finished } from 'node:stream/promises';
 import pino from 'pino';
 import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
-import { spoolIdFromTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
-import { openTraceIndex, type TraceIndex } from '#node/admin/features/mail/messages/trace-index.ts';
-import type { TraceSearch } from '#node/admin/features/mail/messages/trace-search.ts';
+import { spoolIdFromTimeKey } from '#node/history/traces/model/build-trace.ts';
+import { openTraceIndex, type TraceIndex } from '#node/history/traces/search-index/trace-index.ts';
+import type { TraceSearch } from '#node/history/traces/search-index/trace-search.ts';
 import { type BenchRow, figureOf } from './bench-row.ts';
 import { ROUNDS, scaled } from './scale.ts';
 

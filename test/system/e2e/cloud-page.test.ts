@@ -14,8 +14,8 @@ import { perform } from '#node/admin/server/api/service-deps.ts';
 import { savedOctets } from '#test/support/e2e/browser.ts';
 import { ANNA, PETRA } from '#test/support/node/admin/server/seed.ts';
 import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
-import { journals } from '#test/support/node/admin/server/trace-fixture.ts';
-import { append, traceMessage } from '#test/support/node/admin/server/tracked-messages.ts';
+import { journals } from '#test/support/node/history/trace-fixture.ts';
+import { append, traceMessage } from '#test/support/node/history/tracked-messages.ts';
 import { DESKTOP, NARROW, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 describe('the cloud mail servers page', () => {

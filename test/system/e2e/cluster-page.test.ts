@@ -8,9 +8,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { toTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
-import { type MessageRecords, NO_PARTS } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/protocol/counts-file.ts';
+import { toTimeKey } from '#node/history/traces/model/build-trace.ts';
+import { type MessageRecords, NO_PARTS } from '#node/history/traces/model/trace-records.ts';
 import {
   degraded,
   glanceOf,
@@ -21,7 +21,7 @@ import {
 import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
 import { PASSWORD, type RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts';
-import { journals } from '#test/support/node/admin/server/trace-fixture.ts';
+import { journals } from '#test/support/node/history/trace-fixture.ts';
 import { chooseFor, isOffered } from './member-menu.ts';
 import { DESKTOP, NARROW, type PageStage, PHONE, pageStage } from './page-stage.ts';
 

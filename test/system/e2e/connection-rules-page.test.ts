@@ -9,8 +9,8 @@ import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { stringify } from 'yaml';
 import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
-import { journals } from '#test/support/node/admin/server/trace-fixture.ts';
-import { append } from '#test/support/node/admin/server/tracked-messages.ts';
+import { journals } from '#test/support/node/history/trace-fixture.ts';
+import { append } from '#test/support/node/history/tracked-messages.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 describe('the connection rules page', () => {

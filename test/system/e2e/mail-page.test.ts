@@ -18,7 +18,7 @@ import {
   OTTO,
   UNENCRYPTED,
 } from '#test/support/node/admin/server/seed-mail.ts';
-import { journals } from '#test/support/node/admin/server/trace-fixture.ts';
+import { journals } from '#test/support/node/history/trace-fixture.ts';
 import { type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const MAIL_ID = 'gateway-1.1.01JDC0A0000000000000000009';

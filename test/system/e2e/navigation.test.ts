@@ -10,8 +10,8 @@ import type { Locator, Page } from 'playwright-core';
 import { accessible, fitsWidth, OFFERED } from '#test/support/e2e/page-checks.ts';
 import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
 import { addUsers } from '#test/support/node/admin/server/seed.ts';
-import { MAIL_ID, writeJournals } from '#test/support/node/admin/server/trace-fixture.ts';
 import { webClient } from '#test/support/node/admin/server/web-client.ts';
+import { MAIL_ID, writeJournals } from '#test/support/node/history/trace-fixture.ts';
 import { type PageStage, PHONE, pageStage } from './page-stage.ts';
 import { forbiddenCalls, navigate, settled, watchCalls } from './routes.ts';
 

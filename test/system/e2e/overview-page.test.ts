@@ -12,7 +12,7 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts';
 import { ANNA, publishRules } from '#test/support/node/admin/server/seed.ts';
 import { addHeldMessage, arrival, HOLD_FOR_OTTO } from '#test/support/node/admin/server/seed-mail.ts';
-import { traceMessage } from '#test/support/node/admin/server/tracked-messages.ts';
+import { traceMessage } from '#test/support/node/history/tracked-messages.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 const NOW = Date.now();

@@ -22,7 +22,7 @@ import {
   OTTO,
   UNENCRYPTED,
 } from '#test/support/node/admin/server/seed-mail.ts';
-import { journals, writeJournals } from '#test/support/node/admin/server/trace-fixture.ts';
+import { journals, writeJournals } from '#test/support/node/history/trace-fixture.ts';
 import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const WITH_ATTACHMENTS = `Content-Type: multipart/mixed; boundary=b

@@ -27,8 +27,8 @@ import {
   sendFromAnna,
   sendSignedToAnna,
 } from '#test/support/node/admin/server/seed-mail.ts';
-import { writeJournals } from '#test/support/node/admin/server/trace-fixture.ts';
-import { traceMessage } from '#test/support/node/admin/server/tracked-messages.ts';
+import { writeJournals } from '#test/support/node/history/trace-fixture.ts';
+import { traceMessage } from '#test/support/node/history/tracked-messages.ts';
 
 const domain = 'example.org';
 const reason = 'sample data';

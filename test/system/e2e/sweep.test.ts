@@ -8,7 +8,7 @@ import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { accessible, OFFERED, readableInDark } from '#test/support/e2e/page-checks.ts';
 import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
-import { MAIL_ID } from '#test/support/node/admin/server/trace-fixture.ts';
+import { MAIL_ID } from '#test/support/node/history/trace-fixture.ts';
 import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 import { allRoutes, forbiddenCalls, menuRoutes, navigate, settled, watchCalls } from './routes.ts';
 import { seedEveryPage } from './seed-every-page.ts';

@@ -8,8 +8,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { LEA, publishRules } from '#test/support/node/admin/server/seed.ts';
 import { addHeldMessage, HOLD_WITHOUT_KEY } from '#test/support/node/admin/server/seed-mail.ts';
-import { journals, writeJournals } from '#test/support/node/admin/server/trace-fixture.ts';
-import { append, traceMessage, traceRejection } from '#test/support/node/admin/server/tracked-messages.ts';
+import { journals, writeJournals } from '#test/support/node/history/trace-fixture.ts';
+import { append, traceMessage, traceRejection } from '#test/support/node/history/tracked-messages.ts';
 import { DESKTOP, type PageStage, pageStage } from './page-stage.ts';
 
 const NOW = Date.now();

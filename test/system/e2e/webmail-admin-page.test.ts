@@ -13,8 +13,8 @@ import type { Page } from 'playwright-core';
 import type { WebmailState } from '#node/storage/queue/webmail-state.ts';
 import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { addWebmailAccount, webmailToken } from '#test/support/node/admin/server/seed.ts';
-import { journals } from '#test/support/node/admin/server/trace-fixture.ts';
-import { append } from '#test/support/node/admin/server/tracked-messages.ts';
+import { journals } from '#test/support/node/history/trace-fixture.ts';
+import { append } from '#test/support/node/history/tracked-messages.ts';
 import { DESKTOP, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const PETRA = 'petra@partner.example';

@@ -9,7 +9,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import type { MessagePage, MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { MessagePage, MessageTraceResult } from '#node/history/traces/queries/cluster-traces.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
 import { type TestBrowser, testBrowser } from '#test/support/e2e/browser.ts';
 import { accessible, fitsWidth, readableInDark } from '#test/support/e2e/page-checks.ts';

@@ -11,13 +11,13 @@ import { gzipSync } from 'node:zlib';
 import { toOctets } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { walkEntities } from '#domain/formats/mime/tree.ts';
-import type { MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type {
   DraftComparison,
   Replay,
   RuleHits,
 } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import type { DryRunDecision } from '#node/admin/features/policy/rules/policy-types.ts';
+import type { MessageTraceResult } from '#node/history/traces/queries/cluster-traces.ts';
 import { parseContent } from '#node/mail/pipeline/content/content.ts';
 import { opensslPartner } from '#test/support/gateway/openssl.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';

@@ -7,8 +7,8 @@
 
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
-import type { MessagePage, MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
+import type { MessagePage, MessageTraceResult } from '#node/history/traces/queries/cluster-traces.ts';
 import { gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
 import { allowPasswordOnly } from '#test/support/gateway/password-only.ts';
 import { submit } from '#test/support/gateway/submit.ts';

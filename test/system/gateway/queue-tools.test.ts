@@ -9,12 +9,12 @@ import { after, before, describe, it } from 'node:test';
 import { parse } from 'yaml';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
-import type { PartSummary } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type {
   ActionResult,
   ClusterQueueList,
   QueueRow,
 } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { PartSummary } from '#node/history/traces/queries/cluster-traces.ts';
 import { freePort } from '#test/support/free-port.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';

@@ -9,12 +9,12 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
-import type { MessageTraceResult } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type {
   DraftComparison,
   Replay,
   RuleHits,
 } from '#node/admin/features/policy/decisions/decisions-service.ts';
+import type { MessageTraceResult } from '#node/history/traces/queries/cluster-traces.ts';
 import { addOurDomain } from '#test/support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '#test/support/gateway/run-gateway.ts';
 import { submit } from '#test/support/gateway/submit.ts';

@@ -8,7 +8,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
-import type { MessageTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+import type { MessageTrace } from '#node/history/traces/model/trace-model.ts';
 import { decodeQuotedPrintable } from '#test/support/gateway/mail-catcher.ts';
 import { extractPdf, extractText, pdfPartner } from '#test/support/gateway/pdf-partner.ts';
 import { submit } from '#test/support/gateway/submit.ts';

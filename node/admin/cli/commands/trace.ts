@@ -9,16 +9,16 @@ import { formatFailure, formatResult } from '#domain/policy/reasons.ts';
 import messageTexts from '#locales/en/admin/messages.json' with { type: 'json' };
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
+import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
 import {
   MESSAGE_STATES,
   MESSAGE_STATUSES,
   type MessageState,
   type MessageStatus,
-} from '#node/admin/features/mail/messages/message-status.ts';
-import { DIRECTIONS } from '#node/admin/features/mail/messages/message-summary.ts';
-import { failureCause, toMessageRow } from '#node/admin/features/mail/messages/trace-model.ts';
-import { PROTECTION_FILTERS } from '#node/admin/features/mail/messages/trace-terms.ts';
-import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
+} from '#node/history/traces/model/message-status.ts';
+import { DIRECTIONS } from '#node/history/traces/model/message-summary.ts';
+import { failureCause, toMessageRow } from '#node/history/traces/model/trace-model.ts';
+import { PROTECTION_FILTERS } from '#node/history/traces/model/trace-terms.ts';
 import {
   type CommandContext,
   type Commands,
@@ -94,7 +94,7 @@ export const commands: Commands = {
       ...listOptions({ time: 'atMs', from: 'sender', to: 'recipients', state: 'state' }),
     },
     async run(context, input) {
-      const { rejectionIdToKey } = await import('#node/admin/features/mail/messages/rejections.ts');
+      const { rejectionIdToKey } = await import('#node/history/traces/search-index/rejections.ts');
       const rejectionId = input.spoolId && rejectionIdToKey(input.spoolId) ? input.spoolId : null;
       if (input.spoolId && !rejectionId) return showMessage(context, input.spoolId, input.replay);
       if (input.replay) throw new UsageError('--replay requires a message ID');

@@ -5,9 +5,9 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import type { OtherGateways } from './other-gateways.ts';
 
 const LEDGER_TIMEOUT_MS = 1000; // Some calls must work while the ledger is down.
 const LAGGING_TIMEOUT_MS = 250; // A series of changes must not wait the full time for the same gateway again and again.

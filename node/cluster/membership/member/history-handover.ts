@@ -1,4 +1,4 @@
-/** Asks a gateway's `web` process whether the others have its history (node/admin/features/system/history/). */
+/** Asks a gateway's `web` process whether the others have its history (node/history/replication/). */
 import { z } from 'zod';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { queryJson } from '#node/cluster/peer/link/peer-query.ts';

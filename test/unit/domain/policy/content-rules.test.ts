@@ -12,11 +12,11 @@ import { monitorMatches } from '#domain/policy/planning/monitor-rules.ts';
 import type { RecipientPlan } from '#domain/policy/planning/plan.ts';
 import { planEffectKey } from '#domain/policy/planning/plan.ts';
 import { monitorSearches, requiredSearches } from '#domain/policy/planning/required-content.ts';
+import { describePlan } from '#domain/policy/planning/result-text.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { type CompiledRuleSet, compileRuleSet } from '#domain/policy/rules/compile.ts';
 import { coverageGaps } from '#domain/policy/rules/coverage.ts';
 import { ruleSetSchemaVersion } from '#domain/policy/rules/rule-set-record.ts';
-import { describePlan } from '#node/admin/features/policy/rules/result-text.ts';
 import { fuzzSeed } from '#test/support/fault/mutation.ts';
 import { compileRules, conditionWarnings, mail, partner, refusal, ruleWarnings } from './facts.ts';
 

@@ -5,9 +5,9 @@
  */
 
 import { z } from 'zod';
-import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
 import { TOTP_STEP_MS } from '#node/platform/auth/totp.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { LocalStore } from './local-store.ts';

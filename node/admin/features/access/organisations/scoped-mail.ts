@@ -3,7 +3,11 @@
  *
  * For an incoming message to two organisations, each sees only its own part, as if the other had not been addressed.
  */
-import { extractTimeMs, formatTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
+
+import type { QuarantineAction, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
+import { extractTimeMs, formatTimeKey } from '#node/history/traces/model/build-trace.ts';
+import { extractSearchTerms } from '#node/history/traces/model/message-terms.ts';
+import type { MessageRecords, SendRecord } from '#node/history/traces/model/trace-records.ts';
 import {
   type ClusterTraces,
   createClusterTraces,
@@ -11,13 +15,10 @@ import {
   mergeUnreachable,
   type QueryGateways,
   type TraceView,
-} from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { extractSearchTerms } from '#node/admin/features/mail/messages/message-terms.ts';
-import { createRejectionFilter } from '#node/admin/features/mail/messages/rejections.ts';
-import { DOMAINS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
-import type { MessageRecords, SendRecord } from '#node/admin/features/mail/messages/trace-records.ts';
-import { matchesSearch, type TraceSearch } from '#node/admin/features/mail/messages/trace-search.ts';
-import type { QuarantineAction, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
+} from '#node/history/traces/queries/cluster-traces.ts';
+import { DOMAINS_MAX } from '#node/history/traces/queries/trace-query.ts';
+import { createRejectionFilter } from '#node/history/traces/search-index/rejections.ts';
+import { matchesSearch, type TraceSearch } from '#node/history/traces/search-index/trace-search.ts';
 import type { CorrespondenceCheck } from '#node/mail/pipeline/dry-run/restricted-facts.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { createOrganisationScope, notFound, type Scope } from './scope.ts';

@@ -5,7 +5,6 @@
 
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { createAuditService } from '#node/admin/features/audit/log/audit-service.ts';
-import type { ClusterTraces, QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { withoutGateways } from '#node/admin/features/monitoring/configuration/ocr-check.ts';
 import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-types.ts';
@@ -14,6 +13,7 @@ import type { RuleSetOwner } from '#node/admin/features/policy/rules/policy-type
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { paginate } from '#node/admin/server/api/service-deps.ts';
+import type { ClusterTraces, QueryGateways } from '#node/history/traces/queries/cluster-traces.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { createOrganisationScope, notFound, type Scope } from './scope.ts';
 import { scopedQueue, scopedTraces } from './scoped-mail.ts';

@@ -12,13 +12,13 @@ import { listPendingDisclosures } from '#node/admin/audit/record-disclosure.ts';
 import { countStoredEntries } from '#node/admin/features/access/operators/local-store.ts';
 import { readPendingActions } from '#node/admin/features/system/host/action-record.ts';
 import { readFileEdits } from '#node/admin/features/system/settings/file-edits-state.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import {
   definePeerRequest,
   type PeerHandler,
   peerHandler,
   sendRequest,
-} from '#node/admin/server/api/gateway-requests.ts';
-import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+} from '#node/cluster/requests/gateway-requests.ts';
 import { readPipelineState } from '#node/mail/protect/port/pipeline-state.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';

@@ -13,8 +13,6 @@ import {
 } from '#domain/mail/cloud-setup/exchange-setup.ts';
 import { exchangeUndoScript } from '#domain/mail/cloud-setup/exchange-undo.ts';
 import { type GoogleStep, googleSteps } from '#domain/mail/cloud-setup/google-steps.ts';
-import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { MessageTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import { uniqueHostnames } from '#node/admin/features/system/endpoints/gateway-endpoints.ts';
 import {
   type GatewaysDeps,
@@ -24,6 +22,8 @@ import { sharedTlsName } from '#node/admin/features/system/endpoints/mail-server
 import { parseAddressInput, parseDomainInput } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { MessageTrace } from '#node/history/traces/model/trace-model.ts';
+import type { ClusterTraces } from '#node/history/traces/queries/cluster-traces.ts';
 import type { CloudService } from './cloud-service.ts';
 import { requireCloudServer } from './cloud-tests.ts';
 import { evaluateTestMessage, type TestDirection, type TestMessageResult } from './test-message.ts';

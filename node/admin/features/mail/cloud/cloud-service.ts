@@ -18,7 +18,6 @@ import {
   type TokenUse,
 } from '#domain/mail/cloud/cloud-server.ts';
 import type { CloudSettings } from '#domain/mail/cloud/cloud-settings.ts';
-import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { toSharedAcmeRow } from '#node/admin/features/system/server-certificates/acme-terms.ts';
 import type { AcmeRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -29,6 +28,7 @@ import {
   throwRefusal,
   type WithOptionalTime,
 } from '#node/admin/server/api/service-deps.ts';
+import type { QueryGateways } from '#node/history/traces/queries/cluster-traces.ts';
 import type { NamedCloudServer } from '#projections/cloud-servers.ts';
 import { createCertificateOrders } from './certificate-orders.ts';
 import { createCloudTests, requireCloudServer } from './cloud-tests.ts';

@@ -1,6 +1,6 @@
 /** Derives the outcome of a test message between a cloud service and the gateway from its trace. Pure. */
 import { findReplyHint, type ReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
-import type { MessageTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+import type { MessageTrace } from '#node/history/traces/model/trace-model.ts';
 
 /** `out`: sent from a mailbox in the cloud service. `in`: sent to one. */
 export const TEST_DIRECTIONS = ['out', 'in'] as const;

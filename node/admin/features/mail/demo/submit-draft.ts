@@ -2,10 +2,10 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { getDomain } from '#domain/formats/address/address.ts';
-import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { RecipientOutcome } from '#node/admin/features/mail/messages/trace-model.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { RecipientOutcome } from '#node/history/traces/model/trace-model.ts';
+import type { ClusterTraces } from '#node/history/traces/queries/cluster-traces.ts';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';
 
 const OUTCOME_WAIT_MS = 20_000; // The first message also waits for the sender's keys.

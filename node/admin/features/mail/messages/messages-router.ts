@@ -6,13 +6,17 @@ import { type ReadDeclaration, traceSearch } from '#node/admin/server/api/proced
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
 import { queryProcedure, router } from '#node/admin/server/api/trpc.ts';
+import { createFlowQuery, FLOW_RANGES } from '#node/history/traces/flow/flow-steps.ts';
+import { extractTimeMs } from '#node/history/traces/model/build-trace.ts';
+import { MESSAGE_STATES } from '#node/history/traces/model/message-status.ts';
+import {
+  type ClusterTraces,
+  type MessagePage,
+  mergeUnreachable,
+} from '#node/history/traces/queries/cluster-traces.ts';
+import { ROWS_MAX, TEXT_CHARS_MAX, traceFilters } from '#node/history/traces/queries/trace-query.ts';
+import type { TraceSearch } from '#node/history/traces/search-index/trace-search.ts';
 import { extractSpoolId, isSystemMailId } from '#node/storage/spool/spool-id.ts';
-import { extractTimeMs } from './build-trace.ts';
-import { type ClusterTraces, type MessagePage, mergeUnreachable } from './cluster-traces.ts';
-import { createFlowQuery, FLOW_RANGES } from './flow-steps.ts';
-import { MESSAGE_STATES } from './message-status.ts';
-import { ROWS_MAX, TEXT_CHARS_MAX, traceFilters } from './trace-query.ts';
-import type { TraceSearch } from './trace-search.ts';
 
 const LIST_ROWS_MAX = 10 * ROWS_MAX;
 const SEARCHES_MAX = 10;

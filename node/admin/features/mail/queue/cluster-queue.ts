@@ -9,18 +9,18 @@
 
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import {
-  type PeerHandler,
-  type PeerRequest,
-  peerHandler,
-  sendRequest,
-} from '#node/admin/server/api/gateway-requests.ts';
-import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { markMessageStopped } from '#node/admin/server/api/unconfirmed-change.ts';
 import { PEER_ACTION_TIMEOUT_MS } from '#node/cluster/peer/peer-proxy-client.ts';
+import {
+  type PeerHandler,
+  type PeerRequest,
+  peerHandler,
+  sendRequest,
+} from '#node/cluster/requests/gateway-requests.ts';
+import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { sumCommandResults } from '#node/storage/queue/queue-command.ts';
 import {

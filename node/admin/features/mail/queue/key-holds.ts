@@ -1,9 +1,9 @@
 /** Puts the queued messages that are encrypted to an external recipient's key on hold when an operator withdraws that key. */
 
-import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { classifyProtection } from '#node/admin/features/mail/messages/trace-terms.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { PAGE_ROWS_MAX } from '#node/admin/server/api/page-input.ts';
+import { classifyProtection } from '#node/history/traces/model/trace-terms.ts';
+import type { ClusterTraces } from '#node/history/traces/queries/cluster-traces.ts';
 import type { ClusterQueueList, QueuedRow, QueueService } from './queue-types.ts';
 import { NO_QUEUE_FILTERS } from './queued-messages.ts';
 

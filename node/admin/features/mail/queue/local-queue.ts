@@ -13,8 +13,6 @@ import {
 } from '#domain/mail/message-actions.ts';
 import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts';
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
-import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
-import type { QuarantineActionRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { performOrJournal, requireRecording } from '#node/admin/server/api/offline-actions.ts';
@@ -22,6 +20,8 @@ import { type PlainTextCode, type RefusalText, refusalText } from '#node/admin/s
 import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { matchShortId, resolveShortId } from '#node/admin/server/api/short-id.ts';
 import type { OperatorActions } from '#node/cluster/shadow/owner/operator-actions.ts';
+import type { QuarantineActionRecord } from '#node/history/traces/model/trace-records.ts';
+import type { LocalTraces } from '#node/history/traces/queries/local-traces.ts';
 import type { ProtectPort } from '#node/mail/protect/port/port.ts';
 import { explainRoute } from '#node/mail/routing/explain-route.ts';
 import { findNamedRoute } from '#node/mail/routing/mailer-table.ts';

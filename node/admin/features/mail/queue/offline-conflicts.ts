@@ -7,12 +7,12 @@
  */
 import { randomUUID } from 'node:crypto';
 import { MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
-import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
-import { ROWS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
-import type { MessageRecords } from '#node/admin/features/mail/messages/trace-records.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { loadOperatorActions, type OperatorActions } from '#node/cluster/shadow/owner/operator-actions.ts';
+import type { MessageRecords } from '#node/history/traces/model/trace-records.ts';
+import type { LocalTraces } from '#node/history/traces/queries/local-traces.ts';
+import { ROWS_MAX } from '#node/history/traces/queries/trace-query.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { OfflineMerge } from '#projections/offline-merges.ts';
 import type { LocalQueue } from './local-queue.ts';

@@ -10,8 +10,8 @@ import type { MessageOutline } from '#domain/mail/quarantine/message-outline.ts'
 import type { MessagePreview } from '#domain/mail/quarantine/message-preview.ts';
 import { QUARANTINE_KINDS } from '#domain/mail/quarantine/quarantine-kind.ts';
 import type { RefusalCode } from '#node/admin/server/api/admin-request.ts';
-import { definePeerRequest, peerMessageCode } from '#node/admin/server/api/gateway-requests.ts';
 import { orderInput, PAGE_ROWS_MAX } from '#node/admin/server/api/page-input.ts';
+import { definePeerRequest, peerMessageCode } from '#node/cluster/requests/gateway-requests.ts';
 import type { CommandResult } from '#node/storage/queue/queue-command.ts';
 import { CURSOR_CHARS_MAX } from './pagination.ts';
 import {

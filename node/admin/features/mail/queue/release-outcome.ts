@@ -1,7 +1,7 @@
 /** Waits until a quarantined message has been processed again, and finds out where it went. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
-import { failureCause } from '#node/admin/features/mail/messages/trace-model.ts';
+import { failureCause } from '#node/history/traces/model/trace-model.ts';
+import type { LocalTraces } from '#node/history/traces/queries/local-traces.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { isBeingReleased } from '#node/storage/spool/quarantine-folder.ts';
 import { findQuarantineRow, listQuarantineRows } from './quarantined-messages.ts';

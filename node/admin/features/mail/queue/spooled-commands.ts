@@ -3,9 +3,10 @@
  * quarantine, and a bounce goes through it. Every change is on disk before its outcome is returned. `giveBack` bounces
  * a message.
  */
-import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
-import type { QuarantineActionRecord } from '#node/admin/features/mail/messages/trace-records.ts';
+
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import type { QuarantineActionRecord } from '#node/history/traces/model/trace-records.ts';
+import type { LocalTraces } from '#node/history/traces/queries/local-traces.ts';
 import type { SpoolCalls } from '#node/mail/protect/port/spool-calls.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';

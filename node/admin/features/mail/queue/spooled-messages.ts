@@ -8,7 +8,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { STOPPED } from '#domain/policy/planning/quarantine-reason.ts';
-import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import type { LocalTraces } from '#node/history/traces/queries/local-traces.ts';
 import type { SpoolCalls, SpooledEnvelope } from '#node/mail/protect/port/spool-calls.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';

@@ -1,15 +1,15 @@
 /** Queues an alert email on this gateway or, while it is stopped, its disk is full or its `send` process is down, on another gateway. */
 
 import { z } from 'zod';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import {
   definePeerRequest,
   type PeerHandler,
   peerHandler,
   sendRequest,
-} from '#node/admin/server/api/gateway-requests.ts';
-import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+} from '#node/cluster/requests/gateway-requests.ts';
+import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { type InternalNotice, sendInternalNotice } from '#node/mail/notices/send-notice.ts';
 import { isAlive } from '#node/platform/ipc/heartbeat.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';

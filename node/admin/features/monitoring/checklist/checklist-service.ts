@@ -13,10 +13,10 @@ import { publishedFindings } from '#node/admin/features/monitoring/configuration
 import { readFailedRoutes } from '#node/admin/features/system/drill/route-check.ts';
 import type { ServerList } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
-import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { PEER_ACTION_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
+import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import {
   type ChecklistProblem,
   checklistProblems,

@@ -9,10 +9,10 @@ import { isEnabled, type Rule } from '#domain/policy/rules/rule.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { isDemoRule } from '#domain/policy/templates/demo-rules.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
-import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
-import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
+import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { OCR_STATES, type OcrCalls, type OcrState } from '#node/formats/inspection/ocr-state.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 

@@ -5,10 +5,10 @@
  */
 import { z } from 'zod';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
-import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
+import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';

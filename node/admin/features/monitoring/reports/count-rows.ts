@@ -1,7 +1,7 @@
 /** Reads the report counts of one gateway, from its own database or from a copy. report-tally.ts describes the keys. */
 import type { ClassicLevel } from 'classic-level';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import { RETENTION_HOURS } from '#node/admin/features/mail/messages/flow-steps.ts';
+import { RETENTION_HOURS } from '#node/history/traces/flow/flow-steps.ts';
 import { pruneChanges } from '#node/storage/trace/change-log.ts';
 import type { HistoryDatabase } from '#node/storage/trace/history-database.ts';
 import type { ReportDirection } from './report-methods.ts';

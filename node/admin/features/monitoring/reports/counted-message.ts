@@ -9,20 +9,20 @@
 
 import { hash } from 'node:crypto';
 import type { Reason } from '#domain/policy/reasons.ts';
+import type { IsInternalAddress } from '#node/history/traces/flow/flow-counts.ts';
 import {
   isDecryptRequest,
   isEncryptedBySender,
   isSecondPass,
-} from '#node/admin/features/mail/messages/explain-outcome.ts';
-import type { IsInternalAddress } from '#node/admin/features/mail/messages/flow-counts.ts';
-import { arrivalEncryption } from '#node/admin/features/mail/messages/message-summary.ts';
+} from '#node/history/traces/model/explain-outcome.ts';
+import { arrivalEncryption } from '#node/history/traces/model/message-summary.ts';
 import type {
   DecisionRecord,
   MailboxRecord,
   SendRecord,
   TraceRecord,
-} from '#node/admin/features/mail/messages/trace-records.ts';
-import { classifyProtection } from '#node/admin/features/mail/messages/trace-terms.ts';
+} from '#node/history/traces/model/trace-records.ts';
+import { classifyProtection } from '#node/history/traces/model/trace-terms.ts';
 import { isEncrypted, type ReportDirection, type ReportMethod } from './report-methods.ts';
 import { toMonth } from './report-month.ts';
 

@@ -2,8 +2,8 @@
 
 import { z } from 'zod';
 import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
-import { flowQuerySchema } from '#node/admin/features/mail/messages/flow-steps.ts';
-import { definePeerRequest, type PeerHandler, peerHandler } from '#node/admin/server/api/gateway-requests.ts';
+import { definePeerRequest, type PeerHandler, peerHandler } from '#node/cluster/requests/gateway-requests.ts';
+import { flowQuerySchema } from '#node/history/traces/flow/flow-steps.ts';
 import { ORIGIN_PATTERN } from '#node/storage/history/copy-layout.ts';
 import type { CountReader, Counts } from './count-rows.ts';
 import { REPORT_DIRECTIONS, type ReportDirection, sumCounts } from './report-methods.ts';

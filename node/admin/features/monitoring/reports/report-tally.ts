@@ -19,8 +19,8 @@ import {
   COUNTED_JOURNALS,
   type CountedJournal,
   type IsInternalAddress,
-} from '#node/admin/features/mail/messages/flow-counts.ts';
-import { readTraceLine, type TraceRecord } from '#node/admin/features/mail/messages/trace-records.ts';
+} from '#node/history/traces/flow/flow-counts.ts';
+import { readTraceLine, type TraceRecord } from '#node/history/traces/model/trace-records.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';

@@ -1,6 +1,5 @@
 /** Procedures for the reports on message encryption. They name domains, but no senders or recipients. */
 import { z } from 'zod';
-import { FLOW_RANGES } from '#node/admin/features/mail/messages/flow-steps.ts';
 import {
   forwardTo,
   mutationProcedure,
@@ -10,6 +9,7 @@ import {
   router,
   singleLineString,
 } from '#node/admin/server/api/trpc.ts';
+import { FLOW_RANGES } from '#node/history/traces/flow/flow-steps.ts';
 import { REPORT_GROUPS, reportMonthSchema } from './local-reports.ts';
 
 const RECIPIENTS_MAX = 20;

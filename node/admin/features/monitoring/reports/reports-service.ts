@@ -1,9 +1,9 @@
 /** Reports on message encryption across all gateways, and the recipients of the monthly email. */
 import { MONTHLY_REPORT_STREAM, monthlyReportDecider } from '#domain/admin/system/monthly-report.ts';
-import type { FlowRange } from '#node/admin/features/mail/messages/flow-steps.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
+import type { FlowRange } from '#node/history/traces/flow/flow-steps.ts';
 import { resolveTimeZone } from '#node/platform/config/time-zone.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import { buildMonthlyReport, buildProtectionSummary } from './cluster-reports.ts';

@@ -1,8 +1,8 @@
 /** What the other gateways have of the things that each gateway keeps for itself, in numbers. */
 import { z } from 'zod';
-import { definePeerRequest, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
-import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import { definePeerRequest, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
+import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 
 const DAYS_MAX = 366;
 

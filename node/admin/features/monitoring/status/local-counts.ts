@@ -1,6 +1,6 @@
 /** Counts this gateway's part of each topic for the other gateways (gateway-counts.ts). */
 import type { AdminServices } from '#node/admin/server/api/context.ts';
-import { type PeerHandler, peerHandler } from '#node/admin/server/api/gateway-requests.ts';
+import { type PeerHandler, peerHandler } from '#node/cluster/requests/gateway-requests.ts';
 import { type CountsRequest, GATEWAY_COUNTS } from './gateway-counts.ts';
 import { allAlerts } from './status-alerts.ts';
 

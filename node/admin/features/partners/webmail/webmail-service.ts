@@ -8,8 +8,6 @@ import { passwordIssuedNotice } from '#domain/partners/webmail/sign-in-notices.t
 import { type WebmailPolicy, webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import { webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
 import { emailUser } from '#node/admin/features/access/approvals/notify-user.ts';
-import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { toOnlineCopies } from '#node/admin/features/mail/messages/sent-messages.ts';
 import { parseAddressInput } from '#node/admin/features/users/users/parse-address.ts';
 import {
   type Actor,
@@ -34,6 +32,8 @@ import {
   refusal,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
+import { toOnlineCopies } from '#node/history/traces/lookups/sent-messages.ts';
+import type { ClusterTraces } from '#node/history/traces/queries/cluster-traces.ts';
 import { getAddressLanguage } from '#node/mail/context/context.ts';
 import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token.ts';
 import {

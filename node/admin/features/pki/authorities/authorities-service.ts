@@ -5,7 +5,6 @@ import { type CaPurpose, crlEntries } from '#domain/pki/certificates/certificate
 import { type CaRequest, ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
 import { isDistrustedRoot } from '#domain/pki/certificates/public-roots.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
-import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { ExportedFile } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { importCertificate } from '#node/admin/features/pki/certificates/import-certificate.ts';
 import { isTrustedCa } from '#node/admin/features/pki/certificates/known-certificates.ts';
@@ -34,6 +33,7 @@ import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { toCertificateDetails } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { csrToPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { attributeValues, type DistinguishedName } from '#node/formats/crypto/x509/distinguished-name.ts';
+import type { QueryGateways } from '#node/history/traces/queries/cluster-traces.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { readIssuingCas } from '#node/pki/ca/own-ca.ts';
 import type { RootKeyRefusal, RootKeyResult } from '#node/pki/ca/root-key.ts';

@@ -23,8 +23,8 @@ import { HSM_KEY_KINDS, hsmKeyKind } from '#domain/pki/keys/key-storage-policy.t
 import { errorNote, keyNote, type Note } from '#node/admin/features/pki/certificates/import-notes.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
-import type { GatewayName } from '#node/admin/server/api/other-gateways.ts';
 import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import type { GatewayName } from '#node/cluster/requests/other-gateways.ts';
 import { DECRYPTION_USES, hsmKeyType, SIGNING_USES } from '#node/pki/hsm/key-types.ts';
 import type { HsmStatus } from '#node/pki/hsm/port.ts';
 import { errorCode, loadState, metaForStep } from '#node/storage/ledger/execute.ts';

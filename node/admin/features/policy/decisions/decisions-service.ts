@@ -8,25 +8,20 @@ import { parseDecision } from '#domain/policy/planning/decision-record.ts';
 import { MONITOR_EFFECTS, type MonitorEffect } from '#domain/policy/planning/monitor-rules.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { isErasedPlaceholder } from '#domain/users/erasure/scrub-record.ts';
-import type { ClusterTraces, QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import { offsetDuplicateHits, type RuleHitCount } from '#node/admin/features/mail/messages/rule-hits.ts';
-import type { MessageTrace } from '#node/admin/features/mail/messages/trace-model.ts';
-import { DECISION_TIMES_MAX, ROWS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
-import type { AccessRecord } from '#node/admin/features/mail/messages/trace-records.ts';
-import { normaliseValue } from '#node/admin/features/mail/messages/trace-terms.ts';
-import {
-  type Change,
-  EFFECTS,
-  getLosses,
-  type Loss,
-} from '#node/admin/features/policy/records/changed-decision.ts';
-import type { RecordReader } from '#node/admin/features/policy/records/record-reader.ts';
-import type { ReplayedDecision } from '#node/admin/features/policy/records/replay-decision.ts';
-import type { DraftTestResult } from '#node/admin/features/policy/records/try-draft.ts';
 import { loadRuleSetAt } from '#node/admin/features/policy/rules/policy-service.ts';
 import type { RuleSetOwner } from '#node/admin/features/policy/rules/policy-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { requireKnownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { type Change, EFFECTS, getLosses, type Loss } from '#node/history/decisions/changed-decision.ts';
+import type { RecordReader } from '#node/history/decisions/record-reader.ts';
+import type { ReplayedDecision } from '#node/history/decisions/replay-decision.ts';
+import type { DraftTestResult } from '#node/history/decisions/try-draft.ts';
+import type { MessageTrace } from '#node/history/traces/model/trace-model.ts';
+import type { AccessRecord } from '#node/history/traces/model/trace-records.ts';
+import { normaliseValue } from '#node/history/traces/model/trace-terms.ts';
+import type { ClusterTraces, QueryGateways } from '#node/history/traces/queries/cluster-traces.ts';
+import { DECISION_TIMES_MAX, ROWS_MAX } from '#node/history/traces/queries/trace-query.ts';
+import { offsetDuplicateHits, type RuleHitCount } from '#node/history/traces/search-index/rule-hits.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 
 export interface Replay {

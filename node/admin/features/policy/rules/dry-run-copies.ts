@@ -9,6 +9,7 @@ import type { ClassifiedMail, MessageVersion, PlannedMail } from '#domain/mail/s
 import { NO_PROTECTION } from '#domain/mail/structure/verdict.ts';
 import { effectiveCommands } from '#domain/policy/commands/key-commands.ts';
 import { type Copy, contentEncryption, type RecipientPlan } from '#domain/policy/planning/plan.ts';
+import { describeCopy } from '#domain/policy/planning/result-text.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import { listFingerprints } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
@@ -18,7 +19,6 @@ import type { FactsResponse } from '#node/mail/pipeline/contracts/facts.ts';
 import type { CallMain } from '#node/mail/pipeline/contracts/requests.ts';
 import { rewriteVersion } from '#node/mail/pipeline/rewrite/rewrite-version.ts';
 import type { DryRunCopy, DryRunKey } from './policy-types.ts';
-import { describeCopy } from './result-text.ts';
 
 export interface CopyDeps {
   readonly mail: ClassifiedMail;

@@ -13,6 +13,7 @@ import { type EvaluatedRule, explainRules } from '#domain/policy/analysis/explai
 import { getDirection } from '#domain/policy/facts.ts';
 import type { CheckResults } from '#domain/policy/mail-authentication.ts';
 import { attachesKeys } from '#domain/policy/planning/plan-keys.ts';
+import { describePlan } from '#domain/policy/planning/result-text.ts';
 import { effectiveFacts } from '#domain/policy/planning/variants.ts';
 import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
 import type { CompiledRuleSet } from '#domain/policy/rules/compile.ts';
@@ -31,7 +32,6 @@ import { withTlsFacts } from '#node/mail/pipeline/plan/tls-facts.ts';
 import { HeaderEndFinder, readHeader } from '#node/mail/receive/trace-fields.ts';
 import { dryRunCopies } from './dry-run-copies.ts';
 import type { DryRunDecision, DryRunFile } from './policy-types.ts';
-import { describePlan } from './result-text.ts';
 
 /** `sender` is undefined if the header names no usable address, as in an Outlook draft. */
 type MessageFile = Omit<RawMessage, 'sender'> & { readonly sender: string | null | undefined };

@@ -5,6 +5,7 @@
 
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { getDirection } from '#domain/policy/facts.ts';
+import { describePlan } from '#domain/policy/planning/result-text.ts';
 import { formatReason, reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import {
@@ -32,7 +33,6 @@ import { describeRuleChange } from './describe-rule-change.ts';
 import type { DryRuns } from './dry-runs.ts';
 import { listRouteNames, requireKnownRoutes } from './named-routes.ts';
 import type { DryRunDecision, DryRunFile, RuleSetOwner, RuleSetState } from './policy-types.ts';
-import { describePlan } from './result-text.ts';
 
 interface ExplainRequest extends RuleSetOwner {
   /** Rejects the request if another organisation's rules would apply. */

@@ -3,10 +3,10 @@
 import type { EvaluatedCondition } from '#domain/policy/analysis/explain.ts';
 import type { RuleFinding } from '#domain/policy/content-facts.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
+import type { PlanResult } from '#domain/policy/planning/result-text.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rules/rule-set.ts';
 import type { DryRunArrival } from '#node/mail/pipeline/dry-run/described-mail.ts';
-import type { PlanResult } from './result-text.ts';
 
 export interface RuleSetState {
   /** Set if the organisation has no rules of its own, so that `published` is the shared rule set. */

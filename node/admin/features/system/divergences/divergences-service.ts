@@ -2,7 +2,6 @@
 import { z } from 'zod';
 import { divergenceDecider, divergenceId, divergenceStream } from '#domain/cluster/divergence.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import type { EraseDeps } from '#node/admin/features/users/erasure/erase.ts';
 import {
   type Actor,
   AdminRefusal,
@@ -11,11 +10,12 @@ import {
 } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
-import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
-import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { perform, throwRefusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
+import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
+import type { EraseDeps } from '#node/privacy/erasure/erase.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type {
   DivergedEventRow,

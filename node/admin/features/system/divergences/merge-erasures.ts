@@ -7,10 +7,10 @@ import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import { erasureDecider, erasureStream } from '#domain/users/erasure/erasure.ts';
 import { replaceAddresses } from '#domain/users/erasure/mentions.ts';
 import { addressDigest, type Pseudonym, PseudonymIndex } from '#domain/users/erasure/pseudonym.ts';
-import { type EraseDeps, executeErasure } from '#node/admin/features/users/erasure/erase.ts';
-import { readAllEvents } from '#node/admin/features/users/erasure/redact-log.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
+import { type EraseDeps, executeErasure } from '#node/privacy/erasure/erase.ts';
+import { readAllEvents } from '#node/privacy/erasure/redact-log.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { LocalDivergence } from './merge-context.ts';
 

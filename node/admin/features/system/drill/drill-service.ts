@@ -24,9 +24,9 @@ import { type RecordDeps, recordAction } from '#node/admin/features/system/host/
 import type { ServerList } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
-import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { PEER_ACTION_TIMEOUT_MS, type PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
 import { readLockHolder } from '#node/host/supervisor/process-lock.ts';
 import {
   ROUTE_TEST_RESPONSE_MS,

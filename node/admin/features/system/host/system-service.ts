@@ -6,15 +6,15 @@ import { z } from 'zod';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
+import type { ClusterClient } from '#node/cluster/administration/client.ts';
+import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import {
   definePeerRequest,
   peerHandler,
   peerMessageCode,
   sendRequest,
-} from '#node/admin/server/api/gateway-requests.ts';
-import { quotedText } from '#node/admin/server/api/refusal-text.ts';
-import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+} from '#node/cluster/requests/gateway-requests.ts';
 import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { listOtherGateways } from '#node/storage/ledger/cluster-port.ts';

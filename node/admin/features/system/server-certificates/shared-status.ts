@@ -3,8 +3,8 @@
 import { z } from 'zod';
 import { cloudKey } from '#domain/admin/system/shared-certificates.ts';
 import { type Alert, type AlertCode, createAlert } from '#node/admin/server/api/alert-source.ts';
-import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
 import { SHARED_CERTIFICATE_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';
 import type { ChallengeDeps } from './challenge-server.ts';
 import { coversName, ownCertificateNames } from './describe-certificate.ts';

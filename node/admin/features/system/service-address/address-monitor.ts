@@ -6,9 +6,9 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
-import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
+import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { type AddressPlan, ipAddressSchema, sendHeartbeat } from '#node/host/address/address-port.ts';
 import { findKeepalived } from '#node/host/address/keepalived-process.ts';
 import { placeAddresses } from '#node/host/address/placement.ts';

@@ -12,8 +12,8 @@ import {
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
-import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { awaitReadModels, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import type { ClusterTraces } from '#node/history/traces/queries/cluster-traces.ts';
 import { readCa } from '#node/pki/ca/own-ca.ts';
 import { createFinding, type Finding } from './findings.ts';
 import { findSampleUsers } from './sample-data.ts';

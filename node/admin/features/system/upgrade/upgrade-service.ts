@@ -18,7 +18,6 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
-import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import { joinTexts, quotedText, type RefusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
   perform,
@@ -26,6 +25,7 @@ import {
   throwRefusal,
   type WithOptionalTime,
 } from '#node/admin/server/api/service-deps.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
 import {
   type ClusterSurvey,
   checkVersionAvailable,

@@ -7,11 +7,11 @@ import { z } from 'zod';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { allAlerts, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus, StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
-import { definePeerRequest, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { type ObservedMember, toObservedMembers } from '#node/cluster/membership/member/observed-cluster.ts';
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
+import { definePeerRequest, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
 import {
   type ClusterSurvey,
   type GatewayFacts,

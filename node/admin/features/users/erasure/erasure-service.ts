@@ -25,11 +25,11 @@ import { parseAddressInput } from '#node/admin/features/users/users/parse-addres
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { awaitReadModels, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { choosePseudonym, type EraseDeps, executeErasure, isErasing } from '#node/privacy/erasure/erase.ts';
+import { findPersonalData } from '#node/privacy/erasure/find-personal-data.ts';
+import { identifySubject } from '#node/privacy/erasure/identify.ts';
+import { planRedaction } from '#node/privacy/erasure/redact-log.ts';
 import type { ErasureRecord } from '#projections/erasures.ts';
-import { choosePseudonym, type EraseDeps, executeErasure, isErasing } from './erase.ts';
-import { findPersonalData } from './find-personal-data.ts';
-import { identifySubject } from './identify.ts';
-import { planRedaction } from './redact-log.ts';
 
 export interface ErasurePreview {
   /** Canonical, in lower case. */

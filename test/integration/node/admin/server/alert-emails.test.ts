@@ -17,7 +17,7 @@ import {
 import { channelAlerts, createAlertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
-import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
+import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
 import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';

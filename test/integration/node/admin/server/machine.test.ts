@@ -12,7 +12,7 @@ import { runHostAction, systemAlerts } from '#node/admin/features/system/host/lo
 import { systemService } from '#node/admin/features/system/host/system-service.ts';
 import { networkService } from '#node/admin/features/system/network/network-service.ts';
 import { readServerIdentity } from '#node/admin/features/system/server-certificates/uploaded-files.ts';
-import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
+import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
 import type { NetworkDaemon } from '#node/host/network/network-port.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { hasStoredPassword, storedPasswordFile } from '#node/platform/config/route-passwords.ts';

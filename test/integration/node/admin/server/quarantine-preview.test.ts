@@ -11,10 +11,10 @@ import { createLocalQueue, type LocalQueue } from '#node/admin/features/mail/que
 import { createPreviewService } from '#node/admin/features/mail/queue/preview-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
-import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
-import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { perform, recordSetting } from '#node/admin/server/api/service-deps.ts';
 import { scopesAllowing } from '#node/admin/server/rest/token-scope.ts';
+import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
+import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { createProtectClient } from '#node/mail/protect/port/client.ts';
 import { createPreviewGate } from '#node/mail/protect/quarantine/preview-gate.ts';
 import { serveQuarantine } from '#node/mail/protect/quarantine/quarantine-server.ts';

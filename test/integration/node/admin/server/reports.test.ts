@@ -29,7 +29,7 @@ import { openReportTally } from '#node/admin/features/monitoring/reports/report-
 import { reportsService } from '#node/admin/features/monitoring/reports/reports-service.ts';
 import type { MonthlyReport } from '#node/admin/features/monitoring/reports/reports-types.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
-import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
+import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
 import { ALREADY_PROCESSED } from '#node/mail/pipeline/contracts/report.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';

@@ -9,8 +9,8 @@ import { hashPassword } from '#node/admin/features/access/operators/password.ts'
 import { createSessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
 import { catchUp, type SignInDeps } from '#node/admin/features/access/operators/sign-in-deps.ts';
 import { createSignInService } from '#node/admin/features/access/operators/sign-in-service.ts';
-import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
+import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { subscribeReadModels } from '#node/storage/ledger/models-feed.ts';

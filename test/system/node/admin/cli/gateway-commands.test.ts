@@ -11,13 +11,13 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { createAdminClient } from '#node/admin/client/admin-client.ts';
-import type { MessageRow } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { QuarantineRow, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type {
   CertificateRow,
   ImportReport,
 } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { Page } from '#node/admin/server/api/admin-request.ts';
+import type { MessageRow } from '#node/history/traces/model/trace-model.ts';
 import { READ_MODELS_FORMAT } from '#projections/read-models.ts';
 import { freePort } from '#test/support/free-port.ts';
 import { type MailCatcher, mailCatcher } from '#test/support/gateway/mail-catcher.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { mergeDraftResults } from '#node/admin/features/policy/decisions/decisions-service.ts';
-import type { Change } from '#node/admin/features/policy/records/changed-decision.ts';
-import type { DraftTestResult } from '#node/admin/features/policy/records/try-draft.ts';
+import type { Change } from '#node/history/decisions/changed-decision.ts';
+import type { DraftTestResult } from '#node/history/decisions/try-draft.ts';
 
 const change = (effect: Change['effect']): Change => ({
   effect,

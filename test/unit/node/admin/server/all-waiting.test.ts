@@ -13,8 +13,8 @@ import type { LocalQueue } from '#node/admin/features/mail/queue/local-queue.ts'
 import { quarantineQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
 import type { QuarantineRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { buildQueuedList } from '#node/admin/features/mail/queue/queued-messages.ts';
-import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
-import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
+import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
+import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';

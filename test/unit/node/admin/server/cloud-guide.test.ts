@@ -4,8 +4,8 @@ import { describe, it } from 'node:test';
 import { findReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
 import { createCloudTests } from '#node/admin/features/mail/cloud/cloud-tests.ts';
 import { evaluateTestMessage } from '#node/admin/features/mail/cloud/test-message.ts';
-import type { MessageState } from '#node/admin/features/mail/messages/message-status.ts';
-import type { DeliveryAttempt, MessageTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+import type { MessageState } from '#node/history/traces/model/message-status.ts';
+import type { DeliveryAttempt, MessageTrace } from '#node/history/traces/model/trace-model.ts';
 
 const attempt = (outcome: DeliveryAttempt['outcome'], answer: string, atMs = 1): DeliveryAttempt => ({
   atMs,

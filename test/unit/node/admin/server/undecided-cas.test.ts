@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import type { GatewayResponse } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { AuthoritiesDeps } from '#node/admin/features/pki/authorities/authorities-service.ts';
 import { createTrustDecisionMethods } from '#node/admin/features/pki/authorities/authorities-service.ts';
+import type { GatewayResponse } from '#node/history/traces/queries/cluster-traces.ts';
 import type { SeenCa } from '#node/pki/validation/untrusted-authorities.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { makeCertificate, NOW } from '#test/support/node/formats/crypto/x509/build-certificate.ts';

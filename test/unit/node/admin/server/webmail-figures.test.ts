@@ -1,9 +1,9 @@
 /** How soon webmail messages are read, across several pages of traces. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import type { MessagePage } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { MailboxEvent } from '#node/admin/features/mail/messages/trace-model.ts';
 import { loadMessageStatistics } from '#node/admin/features/partners/webmail/webmail-service.ts';
+import type { MailboxEvent } from '#node/history/traces/model/trace-model.ts';
+import type { MessagePage } from '#node/history/traces/queries/cluster-traces.ts';
 
 const HOUR = 3_600_000;
 const NOW = Date.UTC(2026, 11, 20);

@@ -9,7 +9,7 @@ import pino from 'pino';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { createIncidentTracker } from '#node/admin/features/monitoring/incidents/incident-tracker.ts';
 import type { Sample } from '#node/admin/features/monitoring/incidents/observer.ts';
-import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
+import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 
 const CHANNELS = [{ name: 'team', least: 'amber' }];

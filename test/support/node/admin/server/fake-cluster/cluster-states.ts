@@ -9,9 +9,9 @@ import type {
   ClusterStatus,
   ClusterSummary,
 } from '#node/admin/features/system/cluster/cluster-types.ts';
-import type { HistoryStatus } from '#node/admin/features/system/history/history-status.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { countVoters } from '#node/cluster/membership/member/replacement-steps.ts';
+import type { HistoryStatus } from '#node/history/replication/history-status.ts';
 
 const member = (name: string, over: Partial<ClusterMemberRow> = {}): ClusterMemberRow => ({
   node: `${name}-0000000a`,

@@ -9,7 +9,7 @@ import {
   type MissingEventsDeps,
   unrecordedCountHandler,
 } from '#node/admin/features/audit/log-export/missing-events.ts';
-import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
+import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
 import { dataLayout } from '#node/platform/config/layout.ts';
 
 const event = (stream: string, kind: string, fields: object) => ({

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createOtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { createChangeWatcher, markMessageStopped } from '#node/admin/server/api/unconfirmed-change.ts';
+import { createOtherGateways } from '#node/cluster/requests/other-gateways.ts';
 
 /** This gateway is `self`. `slow` has stored position 10, `down` does not respond, and `fine` has everything. */
 async function watch(

@@ -27,10 +27,10 @@ import { certificatesService } from '#node/admin/features/pki/certificates/certi
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { createPeerRequestDispatcher } from '#node/admin/server/api/gateway-requests.ts';
-import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
+import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
+import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
 import { type RealParts, realParts } from '#test/support/node/admin/server/real-parts.ts';
 import { makeCertificate } from '#test/support/node/formats/crypto/x509/build-certificate.ts';
 

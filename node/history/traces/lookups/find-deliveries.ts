@@ -1,0 +1,81 @@
+/**
+ * Looks up the recipients of an inbound ciphertext, so that `protect` can decide whether a user may use a domain
+ * key. Also serves sent-messages.ts.
+ */
+
+import { spoolIdFromTimeKey } from '#node/history/traces/model/build-trace.ts';
+import {
+  createClusterTraces,
+  type GatewayResponse,
+  type QueryGateways,
+} from '#node/history/traces/queries/cluster-traces.ts';
+import { ROWS_MAX } from '#node/history/traces/queries/trace-query.ts';
+import type { CorrespondenceCheck } from '#node/mail/pipeline/dry-run/restricted-facts.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { type IpcServer, startIpcServer } from '#node/platform/ipc/server.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { Deliveries, DeliveriesPort } from '#node/storage/trace/deliveries.ts';
+import type { SentMessagesPort } from '#node/storage/trace/sent-messages.ts';
+import { createSentMessageFinder } from './sent-messages.ts';
+
+/** A message to a large list may arrive in a transaction for each recipient. */
+const PAGES_MAX = 20;
+
+/** Includes replicas, so that the traces of a failed or removed gateway count too. */
+export async function findDeliveries(queryGateways: QueryGateways, ciphertext: string): Promise<Deliveries> {
+  const deliveries: Deliveries['deliveries'][number][] = [];
+  let isComplete = true;
+  const collectSources = (responses: readonly GatewayResponse[]) => {
+    isComplete &&= responses.every(({ sources }) => sources !== null);
+    return responses.flatMap(({ sources }) => sources ?? []);
+  };
+  let before: string | null = null;
+  for (let page = 0; page < PAGES_MAX; page++) {
+    const matches = collectSources(
+      await queryGateways({ ask: 'find', search: ciphertext, state: null, before, limit: ROWS_MAX }),
+    );
+    const spoolIds = [...new Set(matches.flatMap(({ moments }) => moments.map(spoolIdFromTimeKey)))];
+    for (let offset = 0; offset < spoolIds.length; offset += ROWS_MAX) {
+      const sources = collectSources(
+        await queryGateways({ ask: 'parts', spoolIds: spoolIds.slice(offset, offset + ROWS_MAX) }),
+      );
+      for (const { decided } of sources.flatMap(({ mails: messages }) =>
+        messages.map(({ parts }) => parts),
+      )) {
+        // The search also matches a Message-ID, which the sender chooses.
+        if (!decided?.ciphertexts?.includes(ciphertext)) continue;
+        for (const { recipient, copies, atMs = decided.atMs } of decided.recipients)
+          if (copies.some(({ deliverTo }) => deliverTo === recipient)) deliveries.push({ recipient, atMs });
+      }
+    }
+    before =
+      matches
+        .flatMap(({ next }) => next ?? [])
+        .sort()
+        .at(-1) ?? null;
+    if (before === null) return { deliveries, isComplete };
+  }
+  return { deliveries, isComplete: false };
+}
+
+export function serveDeliveries(
+  layout: Layout,
+  queryGateways: QueryGateways,
+  hasCorrespondedWith: CorrespondenceCheck,
+  log: Log,
+): Promise<IpcServer> {
+  const sentMessages = createSentMessageFinder(createClusterTraces(queryGateways));
+  return startIpcServer<DeliveriesPort & SentMessagesPort>(layout.deliveriesSocket, {
+    calls: {
+      sentById: ({ spoolId }) => sentMessages.byId(spoolId),
+      sentByTopic: sentMessages.byTopic,
+      hasCorresponded: ({ organisation, address }) => hasCorrespondedWith(organisation, address),
+      find({ ciphertext }) {
+        if (!/^[0-9a-f]{64}$/.test(ciphertext))
+          throw Object.assign(new Error('not a digest'), { code: 'malformed' });
+        return findDeliveries(queryGateways, ciphertext);
+      },
+    },
+    onError: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
+  });
+}

@@ -1,0 +1,98 @@
+/** Finds the webmail copies of a message in its trace, so that its sender or an operator can recall them. */
+
+import { addressKey } from '#domain/formats/address/address.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import type { CopyTrace, MessageTrace, RecipientTrace } from '#node/history/traces/model/trace-model.ts';
+import type { ClusterTraces } from '#node/history/traces/queries/cluster-traces.ts';
+import type {
+  OnlineCopy,
+  SentMessage,
+  SentMessages,
+  SentRecipient,
+} from '#node/storage/trace/sent-messages.ts';
+
+const TOPIC_DAYS = 30;
+const CANDIDATES_MAX = 20;
+/** Captures the spool ID and copy number, without the digests that follow them. */
+const QUEUE_ID_PATTERN = /^(.+\.\d+)(?:-[0-9a-f]{12})?\.[0-9a-f]{12}$/;
+/** Outlook can send a replacement with the same subject together with the recall. */
+const REPLACEMENT_WINDOW_MS = 10_000;
+
+export function createSentMessageFinder(traces: Pick<ClusterTraces, 'get' | 'search'>): SentMessages {
+  async function byId(spoolId: string): Promise<SentMessage | null> {
+    const { mail: trace } = await traces.get(spoolId);
+    return trace && toSentMessage(trace);
+  }
+  return {
+    byId,
+    async byTopic({ topic, recipient, atMs }) {
+      const { rows } = await traces.search({
+        search: topic,
+        to: recipient,
+        state: null,
+        before: null,
+        limit: CANDIDATES_MAX,
+        sinceMs: atMs - TOPIC_DAYS * DAY_MS,
+      });
+      const earlier = rows.filter((row) => row.atMs <= atMs);
+      const recentAfterMs = atMs - REPLACEMENT_WINDOW_MS;
+      const older = earlier.filter((row) => row.atMs <= recentAfterMs).sort((a, b) => b.atMs - a.atMs);
+      // Of the recent ones, the first is the original.
+      const recent = earlier.filter((row) => row.atMs > recentAfterMs).sort((a, b) => a.atMs - b.atMs);
+      for (const { spoolId } of [...older, ...recent]) {
+        const message = await byId(spoolId);
+        // The search also matches a Message-ID, which the sender chooses, and the beginning of an address.
+        const match = message?.recipients.find(
+          ({ address, copies }) =>
+            addressKey(address) === addressKey(recipient) && copies.some((copy) => copy.topic === topic),
+        );
+        if (message && match) return { ...message, recipients: [match] };
+      }
+      return null;
+    },
+  };
+}
+
+/** Null until the pipeline has processed the message. */
+const toSentMessage = ({ spoolId, atMs, decision }: MessageTrace): SentMessage | null =>
+  decision && { spoolId, atMs, recipients: decision.recipients.map(toSentRecipient) };
+
+const hasFailed = (status: RecipientTrace['status']): boolean => status === 'bounced' || status === 'deleted';
+
+function toSentRecipient({
+  recipient,
+  end,
+  status,
+  missing,
+  copies,
+  mailbox = [],
+}: RecipientTrace): SentRecipient {
+  const hasExpired = mailbox.some(({ act }) => act === 'ended');
+  // A message whose notification has bounced is in the mailbox nevertheless.
+  const isLost = !missing && !hasExpired && hasFailed(status);
+  // The sender cannot recall an extra copy that a rule made for another address.
+  const ownCopies = copies.filter(({ deliverTo }) => deliverTo === recipient);
+  const sendStatus = end === 'hold' ? 'waiting' : 'sent';
+  return {
+    address: recipient,
+    status: isLost ? 'not-sent' : sendStatus,
+    copies: toOnlineCopies(ownCopies.length > 0 ? ownCopies : copies),
+    readAtMs: mailbox.find(({ act }) => act === 'read' || act === 'answered')?.atMs ?? null,
+    isDeleted: hasExpired,
+    ...(missing?.purpose === 'notification' && hasFailed(missing.status) && { isUnannounced: true }),
+  };
+}
+
+/** Those of a recipient's copies that are in webmail. */
+export function toOnlineCopies(copies: readonly CopyTrace[]): OnlineCopy[] {
+  return copies.flatMap(({ queueId, deliverTo: address, protection, webmail }): OnlineCopy[] => {
+    const [, copyId] = QUEUE_ID_PATTERN.exec(queueId) ?? [];
+    if (protection !== 'webmail' || copyId === undefined) return [];
+    const copy = { item: `m.${copyId}`, address };
+    if (webmail) return [{ ...webmail, ...copy }];
+    // A trace of an earlier version does not name the mailbox, without which a PDF's online copy cannot be found.
+    const email = copies.find((other) => other.deliverTo === address && other.protection !== 'webmail');
+    if (email?.protection.startsWith('pdf')) return [];
+    return [{ ...copy, ...(email && { part: 'files' }) }];
+  });
+}

@@ -1,0 +1,167 @@
+/**
+ * The traces stored on this gateway: its own and replicas of other gateways'. Each has an index that serves the queries
+ * of trace-query.ts.
+ */
+
+import { rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
+import { listFileNames } from '#node/cluster/shadow/owner/local-messages.ts';
+import type { LocalRecords } from '#node/history/decisions/record-reader.ts';
+import type { IsInternalAddress } from '#node/history/traces/flow/flow-counts.ts';
+import { buildSteps } from '#node/history/traces/flow/flow-steps.ts';
+import { type MailFlowCounters, openFlowTally } from '#node/history/traces/flow/flow-tally.ts';
+import { toFlowRowPage } from '#node/history/traces/search-index/flow-copy.ts';
+import {
+  openTraceIndex,
+  type TraceFolders,
+  type TraceIndex,
+} from '#node/history/traces/search-index/trace-index.ts';
+import { readInactiveSummaries } from '#node/pki/validation/inactive-certificates.ts';
+import { readSeenCas } from '#node/pki/validation/untrusted-authorities.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { copyLayout, ORIGIN_PATTERN } from '#node/storage/history/copy-layout.ts';
+import { NO_ROWS, type Row, type RowStore } from '#node/storage/trace/change-log.ts';
+import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
+import type { TraceQuery, TraceResponse, TraceResponseSource } from './trace-query.ts';
+
+export interface LocalTraces extends RowStore {
+  /** Counts only this gateway's own messages. */
+  readonly flow: MailFlowCounters;
+  /** Their hours, for the copies. A replica stores them in its index, and hands them on with the traces. */
+  readonly flowRows: RowStore;
+  handleQuery(query: TraceQuery): Promise<TraceResponse>;
+  /** Removes erased addresses from the indexes, once the journals have been scrubbed. */
+  scrub(scrubber: RecordScrubber): Promise<void>;
+  /** Removes expired records from all journals and indexes. */
+  expire(expiry: TraceExpiry): Promise<void>;
+  close(): Promise<void>;
+}
+
+export async function openLocalTraces(
+  layout: Layout,
+  log: Log,
+  records: LocalRecords,
+  isInternalAddress: IsInternalAddress,
+  findOwner: (origin: string) => { node: string; isRestored: boolean } = (node) => ({
+    node,
+    isRestored: false,
+  }),
+  onReplicaExpired: (origin: string) => void = () => {},
+): Promise<LocalTraces> {
+  const flow = openFlowTally(layout, log, isInternalAddress);
+  const folders = { journals: layout.trace, index: layout.traceIndex };
+  const ownIndex = await openTraceIndex(folders, log, isInternalAddress);
+  const replicaIndexes = new Map<string, Promise<TraceIndex>>();
+  const replicaFolders = (owner: string): TraceFolders => ({
+    journals: join(layout.traceReplicas, owner),
+    index: join(layout.traceReplicaIndexes, owner),
+  });
+  /** The replica that is being deleted, and must not be opened again. */
+  let removingOwner: string | null = null;
+  let isClosed = false;
+
+  /** Replicas appear at run time. */
+  async function syncReplicaIndexes(): Promise<[string, TraceIndex][]> {
+    if (isClosed) throw new Error('the traces are closed');
+    for (const owner of [layout.traceReplicas, layout.traceReplicaIndexes].flatMap(listFileNames))
+      if (ORIGIN_PATTERN.test(owner) && !replicaIndexes.has(owner) && owner !== removingOwner)
+        replicaIndexes.set(owner, openTraceIndex(replicaFolders(owner), log, isInternalAddress));
+    return Promise.all(
+      [...replicaIndexes].map(async ([owner, index]): Promise<[string, TraceIndex]> => [owner, await index]),
+    );
+  }
+
+  async function findIndex(origin: string | null): Promise<TraceIndex | undefined> {
+    return origin === null ? ownIndex : new Map(await syncReplicaIndexes()).get(origin);
+  }
+
+  /** Deletes the whole replica once it is empty and its gateway has been inactive for the retention period. */
+  async function expireReplica(owner: string, index: TraceIndex, expiry: TraceExpiry): Promise<void> {
+    if (await index.expire(expiry)) return;
+    const replica = replicaFolders(owner);
+    const offsetFiles = listFileNames(replica.journals).filter((name) => name.endsWith('.at'));
+    if (offsetFiles.some((name) => statSync(join(replica.journals, name)).mtimeMs >= expiry.beforeMs)) return;
+    rmSync(replica.journals, { recursive: true, force: true });
+    removingOwner = owner;
+    replicaIndexes.delete(owner);
+    await index.close().finally(() => {
+      rmSync(replica.index, { recursive: true, force: true });
+      removingOwner = null;
+    });
+    onReplicaExpired(owner);
+  }
+
+  async function writeRows(origin: string, rows: readonly Row[]): Promise<void> {
+    if (!isClosed && !replicaIndexes.has(origin))
+      replicaIndexes.set(origin, openTraceIndex(replicaFolders(origin), log, isInternalAddress));
+    await (await findIndex(origin))!.writeRows(rows);
+  }
+
+  return {
+    flow,
+    flowRows: {
+      readRows: async (origin, cursor) =>
+        origin === null ? toFlowRowPage(await flow.hours(), cursor) : NO_ROWS,
+      writeRows,
+    },
+    async handleQuery(query) {
+      if (query.ask === 'find' || query.ask === 'parts') {
+        const replicas = (await syncReplicaIndexes()).map(async ([origin, index]) => {
+          const { node, isRestored } = findOwner(origin);
+          return { ...(await queryIndex(node, index, query)), ...(isRestored && { isBeforeRestore: true }) };
+        });
+        return { sources: await Promise.all([queryIndex(null, ownIndex, query), ...replicas]) };
+      }
+      const { origin = null } = query;
+      if (query.ask === 'flow') {
+        if (origin === null) return localResponse({ flow: await flow.steps(query) });
+        const hours = await (await findIndex(origin))?.flowHours(query.sinceMs ?? 0);
+        return localResponse({ flow: buildSteps(hours ?? {}, query) });
+      }
+      const files = origin === null ? layout : copyLayout(layout, origin);
+      if (query.ask === 'authorities') return localResponse({ authorities: readSeenCas(files) });
+      if (query.ask === 'inactive')
+        return localResponse({ inactive: readInactiveSummaries(files, query.address) });
+      if (query.ask === 'decisions') return localResponse({ records: await records.find(query) });
+      if (query.ask === 'try-draft') return localResponse({ tried: await records.testDraft(query) });
+      return localResponse((await (await findIndex(origin))?.ruleHits(query.sinceMs)) ?? { hits: [] });
+    },
+    readRows: async (origin, cursor) => (await findIndex(origin))?.readRows(cursor) ?? NO_ROWS,
+    writeRows,
+    async scrub(scrubber) {
+      await ownIndex.scrub(scrubber);
+      for (const [, index] of await syncReplicaIndexes()) await index.scrub(scrubber);
+    },
+    async expire(expiry) {
+      await flow.expire(expiry.nowMs);
+      const errors: unknown[] = [];
+      await ownIndex.expire(expiry).catch((error) => errors.push(error));
+      for (const [owner, index] of await syncReplicaIndexes())
+        await expireReplica(owner, index, expiry).catch((error) => errors.push(error));
+      if (errors.length > 0) throw errors[0];
+    },
+    async close() {
+      isClosed = true;
+      await flow.close();
+      for (const index of [ownIndex, ...replicaIndexes.values()]) await (await index).close();
+    },
+  };
+}
+
+/** `of` is the gateway whose replica responds (null for this one), and `moments` are the time keys of the matches. */
+const localResponse = (source: Partial<TraceResponseSource>): TraceResponse => ({
+  sources: [{ of: null, moments: [], next: null, mails: [], ...source }],
+});
+
+async function queryIndex(
+  owner: string | null,
+  index: TraceIndex,
+  query: Extract<TraceQuery, { ask: 'find' | 'parts' }>,
+): Promise<TraceResponseSource> {
+  if (query.ask === 'parts')
+    return { of: owner, moments: [], next: null, mails: [...(await index.parts(query.spoolIds))] };
+  const { moments, rejections, next } = await index.find(query);
+  return { of: owner, moments: [...moments], rejections, next, mails: [] };
+}

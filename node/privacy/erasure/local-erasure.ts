@@ -1,0 +1,130 @@
+/**
+ * Removes erased addresses from this gateway's files, including its copies of history. Every gateway does this for
+ * itself, from the digests in the event log, so one that was down catches up. `web/erased.json` records the progress;
+ * without it, every erasure is applied again.
+ */
+
+import { hash } from 'node:crypto';
+import { join } from 'node:path';
+import { z } from 'zod';
+import type { Lock } from '#domain/kernel/lock.ts';
+import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
+import type { ErasedAddress } from '#domain/users/erasure/pseudonym.ts';
+import { createRecordScrubber } from '#domain/users/erasure/scrub-record.ts';
+import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
+import { deleteImportsWithErasedData } from '#node/admin/features/pki/imports/import-journal.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { RecordReader } from '#node/history/decisions/record-reader.ts';
+import type { LocalTraces } from '#node/history/traces/queries/local-traces.ts';
+import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
+import { listRecordFiles } from '#node/storage/decisions/record-file.ts';
+import { listCopyLayouts, listDecisionFolders } from '#node/storage/history/copy-layout.ts';
+import { scrubQueueJournal } from '#node/storage/queue/scrub-journal.ts';
+import { scrubJournals } from '#node/storage/trace/scrub-journals.ts';
+
+const progressSchema = z.object({
+  /** The pseudonyms of the erasures that have been applied. */
+  done: z.array(z.string()),
+  /** Release 0.3.0 drops this, and does not erase from copies of decision records. */
+  includesCopies: z.boolean().default(false),
+  /** How far each trace journal has been searched. */
+  offsets: z.record(z.string(), z.number()),
+});
+
+const SAVE_EVERY_MS = HOUR_MS;
+
+interface LocalErasureDeps extends Pick<ServiceDeps, 'layout' | 'models'> {
+  readonly traces: Pick<LocalTraces, 'scrub'>;
+  readonly reader: Pick<RecordReader, 'run'>;
+  readonly alertMonitor: Pick<AlertMonitor, 'scrub'>;
+  /** Shared with retention, which edits the same files. */
+  readonly removalLock: Lock;
+}
+
+/** Applies the completed erasures, and the one in progress that has this pseudonym. */
+export type EraseLocally = (pseudonym?: string) => Promise<void>;
+
+export interface LocalErasure {
+  readonly erase: EraseLocally;
+  /** Equal on gateways that have applied the same erasures. Null while one is being applied. */
+  readonly applied: () => string | null;
+}
+
+export function createLocalErasure({
+  layout,
+  models,
+  traces,
+  reader,
+  alertMonitor,
+  removalLock,
+}: LocalErasureDeps): LocalErasure {
+  const path = layout.erasureProgress;
+  const saved = readJsonFile(path, progressSchema);
+  const wasDowngraded = saved?.includesCopies === false && listCopyLayouts(layout).length > 0;
+  let progress: Omit<z.infer<typeof progressSchema>, 'includesCopies'> = saved && !wasDowngraded
+    ? saved
+    : { done: [], offsets: {} };
+  let savedAtMs = performance.now();
+  let isMarked = saved?.includesCopies === true;
+  let isIndexStale = false;
+  let applied: string | null = null;
+
+  async function applyErasures(pseudonym?: string): Promise<void> {
+    forgetUnknownErasures();
+    const erasures = models.erasures
+      .all()
+      .flatMap(({ erased, inProgress }) =>
+        erased && (!inProgress || erased.pseudonym === pseudonym) ? [erased] : [],
+      );
+    const unapplied = erasures.filter((erased) => !progress.done.includes(erased.pseudonym));
+    if (unapplied.length > 0) applied = null;
+    if (erasures.length > 0) await scrubFiles(erasures, unapplied);
+    applied = hash('sha256', [...new Set(progress.done)].sort().join());
+  }
+
+  /**
+   * Forgets the erasures of a log that this data folder had earlier. A merge of diverged events repeats them under the
+   * same pseudonym, and by then this gateway has copied history from others that never applied them.
+   */
+  function forgetUnknownErasures(): void {
+    const known = new Set(models.erasures.all().flatMap(({ erased }) => erased?.pseudonym ?? []));
+    const done = progress.done.filter((pseudonym) => known.has(pseudonym));
+    if (done.length < progress.done.length) save({ ...progress, done });
+  }
+
+  function save(next: typeof progress): void {
+    writeDurable(path, JSON.stringify({ ...next, includesCopies: true }));
+    progress = next;
+    savedAtMs = performance.now();
+    isMarked = true;
+  }
+
+  async function scrubFiles(
+    erasures: readonly ErasedAddress[],
+    unapplied: readonly ErasedAddress[],
+  ): Promise<void> {
+    const scrub = createRecordScrubber(erasures);
+    // New lines are searched too, because another gateway may send old ones late.
+    const { offsets, isChanged } = await scrubJournals(
+      layout,
+      unapplied.length > 0 ? {} : progress.offsets,
+      scrub,
+    );
+    isIndexStale ||= isChanged || unapplied.length > 0;
+    if (isIndexStale) await traces.scrub(scrub);
+    isIndexStale = false;
+    if (unapplied.length > 0) {
+      const untilMs = Math.max(...unapplied.map((erased) => erased.untilMs));
+      for (const file of listDecisionFolders(layout).flatMap(listRecordFiles))
+        if (file.startMs <= untilMs + MINUTE_MS) await reader.run('erase', { file, erased: unapplied });
+      await scrubQueueJournal(layout, scrub);
+      alertMonitor.scrub(scrub);
+      deleteImportsWithErasedData(join(layout.web, 'imports'), scrub);
+    }
+    progress = { done: [...progress.done, ...unapplied.map((erased) => erased.pseudonym)], offsets };
+    if (unapplied.length > 0 || !isMarked || performance.now() - savedAtMs >= SAVE_EVERY_MS) save(progress);
+  }
+
+  return { erase: (pseudonym) => removalLock.run(() => applyErasures(pseudonym)), applied: () => applied };
+}

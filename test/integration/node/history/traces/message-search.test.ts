@@ -1,0 +1,356 @@
+/** The search of message tracking on real indexes: parts of addresses, rejections, protection, and several gateways. */
+
+import assert from 'node:assert/strict';
+import { mkdirSync, rmSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, it } from 'node:test';
+import { ClassicLevel } from 'classic-level';
+import pino from 'pino';
+import { LOG_FORMAT } from '#domain/kernel/log-format.ts';
+import { scopedTraces } from '#node/admin/features/access/organisations/scoped-mail.ts';
+import { type ListRequest, listMessages } from '#node/admin/features/mail/messages/messages-router.ts';
+import { loadClusterHits } from '#node/admin/features/policy/decisions/decisions-service.ts';
+import { createOtherGateways } from '#node/cluster/requests/other-gateways.ts';
+import { createClusterTraces, type QueryGateways } from '#node/history/traces/queries/cluster-traces.ts';
+import { type LocalTraces, openLocalTraces } from '#node/history/traces/queries/local-traces.ts';
+import { createGatewayQuerier } from '#node/history/traces/queries/query-gateways.ts';
+import { traceQuerySchema, traceResponseSchema } from '#node/history/traces/queries/trace-query.ts';
+import { pruneRejections } from '#node/history/traces/search-index/rejection-index.ts';
+import { dataLayout, type Layout } from '#node/platform/config/layout.ts';
+import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import { append, isOurs, traceMessage, traceRejection } from '#test/support/node/history/tracked-messages.ts';
+
+const NOW = Date.now();
+const ALL: ListRequest = { search: '', state: null, before: null, limit: 50, rejected: 'include' };
+const RECORDS = { find: async () => [], testDraft: async () => undefined };
+
+describe('the message search', () => {
+  let root: string;
+  let layouts: [Layout, Layout];
+  let gateways: LocalTraces[];
+  let here: string;
+  let there: string;
+  const open = async (): Promise<void> => {
+    gateways = await Promise.all(
+      layouts.map((layout) => openLocalTraces(layout, pino({ level: 'silent' }), RECORDS, isOurs)),
+    );
+  };
+  const close = () => Promise.all(gateways.map((gateway) => gateway.close()));
+  beforeEach(async () => {
+    root = await mkdtemp(join(tmpdir(), 'sealgate-search-'));
+    layouts = [dataLayout(join(root, 'a')), dataLayout(join(root, 'b'))];
+    for (const { trace, web } of layouts)
+      for (const folder of [trace, web]) mkdirSync(folder, { recursive: true });
+    here = layouts[0].trace;
+    there = layouts[1].trace;
+    await open();
+  });
+  afterEach(async () => {
+    await close();
+    await rm(root, { recursive: true, force: true });
+  });
+
+  /** Queries and responses pass through JSON and validation, as between gateways. */
+  const queryGateways: QueryGateways = (query) =>
+    Promise.all(
+      gateways.map(async (gateway, n) => {
+        const response = await gateway.handleQuery(traceQuerySchema.parse(JSON.parse(JSON.stringify(query))));
+        return {
+          node: `n${n}`,
+          name: `gw-${n}`,
+          ...traceResponseSchema.parse(JSON.parse(JSON.stringify(response))),
+        };
+      }),
+    );
+  const traces = createClusterTraces(queryGateways);
+  /** As seen by the operators of the organisation that owns these domains. */
+  const tracesOf = (...domains: string[]) => scopedTo(domains, queryGateways);
+  function scopedTo(domains: string[], query: QueryGateways) {
+    const has = (address: string): boolean => domains.some((domain) => address.endsWith(`@${domain}`));
+    const scope = {
+      organisation: 'town',
+      domains: () => domains,
+      has,
+      hasRawAddress: has,
+      hasDomain: () => false,
+    };
+    return scopedTraces(query, scope);
+  }
+  let count = 0;
+  const send = (folder: string, spoolId: string, to: Record<string, string>, more = {}): void =>
+    traceMessage(folder, { spoolId, atMs: NOW + ++count, from: 'ann@example.org', to, ...more });
+  const reject = (folder: string, sender: string, recipient = 'nobody@example.org'): void =>
+    traceRejection(folder, NOW + ++count, sender, recipient);
+
+  /** The IDs of the messages and the senders of the rejections on all pages, in the order of their times. */
+  async function found(request: Partial<ListRequest>, source = traces): Promise<string[]> {
+    const all: string[] = [];
+    for (let before: string | null = null; ; ) {
+      const { rows, rejections = [], next } = await listMessages(source, { ...ALL, ...request, before });
+      assert.ok(rows.length + rejections.length <= (request.limit ?? ALL.limit));
+      const page = [...rows, ...rejections].sort((a, b) =>
+        request.order ? a.atMs - b.atMs : b.atMs - a.atMs,
+      );
+      all.push(...page.map((row) => ('spoolId' in row ? row.spoolId : `!${row.sender}`)));
+      if (next === null) return all;
+      before = next;
+    }
+  }
+
+  async function withStore(change: (store: ClassicLevel) => Promise<unknown>): Promise<void> {
+    await close();
+    const store = new ClassicLevel(join(layouts[0].web, 'trace-index'));
+    await change(store);
+    await store.close();
+    await open();
+  }
+
+  it('finds any part of an address among accepted and rejected mail on all gateways', async () => {
+    send(here, 'karl', { 'Karl.Winter@practice.example': 'clear' });
+    reject(there, 'eva.winter@insurer.example');
+    send(there, 'town', { 'post@winterthur.example': 'clear' });
+    send(here, 'other', { 'summer@practice.example': 'clear' });
+    assert.deepEqual(await found({ search: 'WINTER' }), ['town', '!eva.winter@insurer.example', 'karl']);
+    assert.deepEqual(await found({ search: 'inter@practice.example' }), ['karl']);
+    assert.deepEqual(await found({ search: 'winter practice' }), ['karl']);
+    assert.deepEqual(await found({ from: 'winter' }), ['!eva.winter@insurer.example']);
+    assert.deepEqual(await found({ to: 'winter' }), ['town', 'karl']);
+    assert.deepEqual(await found({ search: '<town@mail.test>' }), ['town']);
+    assert.deepEqual(await found({ search: 'winter', rejected: undefined }), ['town', 'karl']);
+    assert.deepEqual(await found({ search: '550', rejected: 'only' }), ['!eva.winter@insurer.example']);
+  });
+
+  it('does not take one address for part of another when an exact one is asked for', async () => {
+    send(here, 'joanna', { 'joanna@partner.example': 'clear' });
+    reject(here, 'hanna@partner.example');
+    assert.deepEqual(await found({ address: 'anna@partner.example' }), []);
+    assert.deepEqual(await found({ address: '@partner.example' }), ['!hanna@partner.example', 'joanna']);
+  });
+
+  it("does not show in its cursor that another organisation's address got the same messages", async () => {
+    for (let n = 0; n < 15; n++)
+      send(n % 2 ? here : there, `both${n}`, {
+        'clerk@borough.example': 'clear',
+        'nurse@clinic.example': 'clear',
+      });
+    const page = (search: string) => listMessages(tracesOf('borough.example'), { ...ALL, search, limit: 1 });
+    assert.deepEqual(await page('nurse@clinic.example'), await page('nobody@clinic.example'));
+    assert.equal(
+      (await found({ search: 'clerk@borough', limit: 2 }, tracesOf('borough.example'))).length,
+      15,
+    );
+  });
+
+  it('finds a part that many addresses share', async () => {
+    for (let n = 0; n < 1_200; n++)
+      send(here, `m${n}`, { [`u${n}.${n % 12 ? 'all' : 'all.some'}@p.example`]: 'clear' });
+    assert.equal((await found({ search: '.some', limit: 100 })).length, 100);
+    assert.equal((await found({ search: '.all', limit: 1_000 })).length, 1_200);
+  });
+
+  it('pages through both kinds in either order, each once', async () => {
+    const expected = Array.from({ length: 40 }, (_, n) => {
+      const folder = n % 4 === 0 ? here : there;
+      if (n % 3 === 0) send(folder, `m${n}`, { 'bob@p.example': 'clear' });
+      else reject(folder, `s${n}@p.example`);
+      return n % 3 === 0 ? `m${n}` : `!s${n}@p.example`;
+    });
+    assert.deepEqual(await found({ limit: 3 }), expected.toReversed());
+    assert.deepEqual(await found({ limit: 3, order: 'atMs' }), expected);
+  });
+
+  it('says where it stopped if it could not cover everything', async () => {
+    for (let n = 0; n < 1_100; n++) send(here, `m${n}`, { 'bob@p.example': 'clear' });
+    const nothingVisible = createClusterTraces(queryGateways, {
+      visibleParts: () => null,
+      matchesVisible: () => false,
+      visibleRejection: () => null,
+    });
+    const { rows, stoppedAtMs = 0 } = await listMessages(nothingVisible, ALL);
+    assert.deepEqual(rows, []);
+    assert.ok(stoppedAtMs > NOW + count - 1_100 && stoppedAtMs < NOW + count);
+  });
+
+  it('filters by direction, status, and the protection of the external leg', async () => {
+    const layer = { kind: 'encrypted', technology: 'openpgp', outcome: 'opened' };
+    const inbound = (spoolId: string, layers: object[]): void =>
+      send(here, spoolId, { 'ann@example.org': 'clear' }, { from: 'bob@p.example', verdict: { layers } });
+    send(here, 'signed', { 'bob@p.example': 'smime signed' });
+    send(here, 'mixed', { 'bob@p.example': 'smime encrypted', 'eve@p.example': 'clear' });
+    send(here, 'with-colleague', { 'bob@p.example': 'smime encrypted', 'joe@example.org': 'clear' });
+    send(here, 'internal', { 'joe@example.org': 'clear' });
+    send(here, 'half-held', { 'bob@p.example': 'pdf', 'eve@p.example': 'hold' });
+    inbound('decrypted', [layer]);
+    inbound('attachment-only', [{ ...layer, whole: false }]);
+    reject(here, 'eve@p.example');
+    assert.deepEqual(await found({ encryption: 'unencrypted', direction: 'outbound' }), ['mixed', 'signed']);
+    assert.deepEqual(await found({ encryption: 'unencrypted', direction: 'inbound' }), ['attachment-only']);
+    assert.deepEqual(await found({ encryption: 'encrypted' }), ['decrypted', 'half-held', 'with-colleague']);
+    assert.deepEqual(await found({ direction: 'internal' }), ['internal']);
+    assert.deepEqual(await found({ status: 'quarantined' }), ['half-held']);
+    assert.deepEqual(await found({ status: 'delivered', search: 'half-held' }), ['half-held']);
+  });
+
+  it('judges protection by where each copy went, not by whom the message was addressed to', async () => {
+    const verdict = { layers: [{ kind: 'encrypted', technology: 'smime', outcome: 'opened' }] };
+    const inbound = { from: 'bob@p.example', verdict };
+    const archive = { 'archive@example.org': 'clear' };
+    const home = { 'ann@home.example': 'clear' };
+    send(here, 'archived', { 'bob@p.example': 'smime encrypted' }, { copiedTo: archive });
+    send(here, 'in-archived', { 'ann@example.org': 'clear' }, { ...inbound, copiedTo: archive });
+    send(here, 'in-forwarded', { 'ann@example.org': 'clear' }, { ...inbound, copiedTo: home });
+    send(here, 'forwarded', { 'joe@example.org': 'clear' }, { copiedTo: home });
+    assert.deepEqual(await found({ encryption: 'encrypted' }), ['in-archived', 'archived']);
+    assert.deepEqual(await found({ encryption: 'unencrypted', direction: 'outbound' }), [
+      'forwarded',
+      'in-forwarded',
+    ]);
+    assert.equal((await traces.get('archived')).mail?.answers[0]?.kind, 'encrypted');
+  });
+
+  it('still counts and finds the rule from whose quarantine a message was released', async () => {
+    send(here, 'released', { 'bob@p.example': 'hold' }, { rule: 'Executables' });
+    send(here, 'released', { 'bob@p.example': 'clear' });
+    const { sources } = await gateways[0]!.handleQuery({ ask: 'rule-hits', sinceMs: 0 });
+    assert.deepEqual(
+      sources[0]?.hits?.map(({ rule, messages }) => `${rule} ${messages}`),
+      ['executables 1', 'outgoing 1'],
+    );
+    assert.deepEqual(await found({ rule: 'Executables' }), ['released']);
+  });
+
+  it('counts a message once for each rule, however many gateways have decided it', async () => {
+    const to = { 'bob@p.example': 'clear' };
+    for (const spoolId of ['stayed', 'handed-over']) send(here, spoolId, to);
+    send(here, 'released', { 'bob@p.example': 'hold' }, { rule: 'Executables' });
+    for (const spoolId of ['handed-over', 'released', 'undecided']) send(there, spoolId, to);
+    rmSync(join(there, 'receive.jsonl'));
+    const { hits } = await loadClusterHits(queryGateways, 0);
+    const total = (name: string): number =>
+      hits.reduce((sum, { rule, messages }) => sum + (rule === name ? messages : 0), 0);
+    assert.equal(total('outgoing'), 4);
+    assert.equal(total('executables'), 1);
+  });
+
+  it("shows an organisation's operators their own part of a shared delivery, and their own recalls", async () => {
+    const to = { 'a@town.example': 'clear', 'secret@clinic.example': 'clear' };
+    send(here, 'shared', to, { from: 'bob@p.example', isOneCopy: true });
+    send(here, 'recalled', { 'bob@p.example': 'webmail' });
+    append(here, 'protect', {
+      event: 'mailbox',
+      act: 'taken-back',
+      atMs: NOW,
+      spoolId: 'recalled',
+      recipient: 'bob@p.example',
+    });
+    const own = tracesOf('town.example', 'example.org');
+    const { mail } = await own.get('shared');
+    assert.equal(mail?.status, 'delivered');
+    assert.doesNotMatch(JSON.stringify(mail), /secret/);
+    assert.equal((await own.get('recalled')).mail?.status, 'recalled');
+  });
+
+  it('describes each queued copy by its own protection', async () => {
+    const spoolId = 'gateway-1.1.01JDC0A0000000000000000007';
+    send(there, spoolId, { 'bob@p.example': 'smime encrypted', 'eve@p.example': 'clear' });
+    const summaries = await traces.summaries(
+      [0, 1].map((n) => `${spoolId}.${n}.0123456789ab`).concat('gone'),
+    );
+    assert.deepEqual(
+      summaries.map(({ encryption }) => encryption.map(({ method }) => method)),
+      [['smime'], ['none']],
+    );
+  });
+
+  it("shows an organisation's operators only the rejections of its addresses", async () => {
+    reject(here, 'a@p.example', 'gone@town.example');
+    reject(here, 'b@p.example', 'gone@clinic.example');
+    reject(here, 'forged@town.example', 'gone@clinic.example');
+    assert.deepEqual(await found({}, tracesOf('town.example')), ['!a@p.example']);
+  });
+
+  it("neither stops at another organisation's mail nor reveals it in the cursor", async () => {
+    send(here, 'own', { 'a@town.example': 'clear' }, { from: 'bob@p.example' });
+    for (let n = 0; n < 12; n++) {
+      send(here, `m${n}`, { 'patient@p.example': 'clear' });
+      reject(here, 'patient@p.example');
+    }
+    const town = tracesOf('town.example');
+    const probe = await listMessages(town, { ...ALL, search: 'patient', limit: 1 });
+    assert.deepEqual(probe, { rows: [], rejections: [], next: null, silent: [] });
+    assert.equal((await listMessages(town, { ...ALL, limit: 1 })).rows[0]?.spoolId, 'own');
+  });
+
+  it("finds an organisation's mail on a gateway of an earlier version, or says why it cannot", async () => {
+    send(there, 'own', { 'a@town.example': 'clear' }, { from: 'bob@p.example' });
+    for (let n = 0; n < 12; n++) send(there, `m${n}`, { 'patient@p.example': 'clear' });
+    const released = ['ask', 'search', 'state', 'before', 'limit', 'spoolIds'];
+    const trace = async (_: string, text: string): Promise<string | null> =>
+      Object.keys(JSON.parse(text)).every((key) => released.includes(key))
+        ? JSON.stringify(await gateways[1]!.handleQuery(JSON.parse(text)))
+        : null;
+    const members = [LOG_FORMAT, LOG_FORMAT - 1].map((maxLogFormat, n) => ({
+      node: `n${n}`,
+      name: `gw-${n}`,
+      role: 'voter',
+      alive: true,
+      maxLogFormat,
+    }));
+    const cluster = createOtherGateways(
+      {
+        follow(onView) {
+          onView({ mode: 'voter', self: 'n0', quorum: true, members } as unknown as ClusterView);
+          return { stop() {} } as never;
+        },
+      },
+      { probes: async () => [] },
+    );
+    const town = scopedTo(['town.example'], createGatewayQuerier(gateways[0]!, { trace }, cluster));
+    const plain = { search: '', state: null, before: null, limit: 5 };
+    const { rows, next, silent } = await listMessages(town, plain);
+    assert.deepEqual(
+      rows.map(({ spoolId }) => spoolId),
+      ['own'],
+    );
+    assert.equal(next, null);
+    assert.deepEqual(silent, []);
+    const filtered = await listMessages(town, { ...plain, rejected: 'include' });
+    assert.deepEqual(filtered.rows, []);
+    assert.deepEqual(filtered.silent, [{ name: 'gw-1', hasCopy: false, isOutdated: true }]);
+  });
+
+  it('upgrades the index of an earlier version without losing messages that the journals no longer have', async () => {
+    send(here, 'karl', { 'karl.winter@practice.example': 'clear' });
+    await found({});
+    for (const journal of ['receive', 'protect', 'send']) rmSync(join(here, `${journal}.jsonl`));
+    await withStore(async (store) => {
+      for (const prefix of ['address!', 'term!direction!'])
+        await store.clear({ gt: prefix, lt: `${prefix}\uffff` });
+      await store.put('format', '2');
+    });
+    assert.deepEqual(await found({ search: 'winter', direction: 'outbound' }), ['karl']);
+  });
+
+  it('continues an interrupted upgrade of the index', async () => {
+    for (const id of ['a', 'b']) send(here, id, { 'bob@p.example': 'clear' });
+    await found({});
+    await withStore(async (store) => {
+      await store.clear({ gt: 'term!direction!', lt: 'term!direction!\uffff' });
+      await store.put('format', '2');
+      await store.put('reindexed', 'mail!a');
+    });
+    assert.deepEqual(await found({ direction: 'outbound' }), ['b'], 'starts after the checkpoint');
+    assert.deepEqual(await found({ state: 'sent' }), ['b', 'a'], 'keeps what it has already written');
+  });
+
+  it('keeps only the newest rejections, and no expired ones', async () => {
+    for (const sender of ['a', 'b', 'c', 'd']) reject(here, sender);
+    await found({});
+    await withStore((store) => pruneRejections(store, 0, 3));
+    assert.deepEqual(await found({}), ['!d', '!c', '!b']);
+    await withStore((store) => pruneRejections(store, NOW + count));
+    assert.deepEqual(await found({}), ['!d']);
+  });
+});

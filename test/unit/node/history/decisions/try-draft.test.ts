@@ -1,0 +1,192 @@
+/** What a draft would change for one recorded message. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import type { UserFacts } from '#domain/policy/facts.ts';
+import type { DecisionView } from '#domain/policy/planning/decide.ts';
+import {
+  decideAndRecord,
+  parseDecision,
+  serialiseDecision,
+} from '#domain/policy/planning/decision-record.ts';
+import { compileRuleSet } from '#domain/policy/rules/compile.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rules/rule-set.ts';
+import { RULE_SET_SCHEMA } from '#domain/policy/rules/rule-set-record.ts';
+import { getLosses } from '#node/history/decisions/changed-decision.ts';
+import { replayDecision } from '#node/history/decisions/replay-decision.ts';
+import {
+  createDraftEvaluator,
+  type DraftTestRequest,
+  type DraftTestResult,
+} from '#node/history/decisions/try-draft.ts';
+
+const bob = 'bob@partner.example';
+const alice = 'alice@example.org';
+const possible = { smime: true, openpgp: false, pdf: false };
+const encrypt = { do: 'encrypt', methods: ['smime'], otherwise: 'back-to-sender' };
+
+function createRuleSet(...actions: object[]): RuleSet {
+  const read = parseRuleSet({
+    version: 1,
+    rules: [{ name: 'All', when: { always: true }, passes: [{ actions }] }],
+  });
+  assert.ok('ruleSet' in read, JSON.stringify(read));
+  return read.ruleSet;
+}
+
+function trialResult(
+  zone: 'inside' | 'outside',
+  draft: RuleSet,
+  senderFacts?: UserFacts,
+  trial: Partial<DraftTestRequest> = {},
+): DraftTestResult {
+  const { published = createRuleSet(encrypt) } = trial;
+  const inside = zone === 'inside';
+  const recipient = { address: inside ? bob : alice, isOurs: !inside, enrolled: false, possible };
+  const mail = {
+    zone,
+    sender: inside ? alice : bob,
+    author: inside ? alice : null,
+    commands: new Set(),
+    header: () => [],
+    attachments: [],
+    ...(senderFacts && { senderPerson: senderFacts }),
+  };
+  const view = {
+    mail,
+    recipients: [{ ...recipient, impossibleBecause: {}, tls: { level: 'dane', cause: '' } }],
+    others: [],
+    past: [],
+    isPortalCopy: false,
+    wordsGiven: [],
+  } as unknown as DecisionView;
+  const compiled = compileRuleSet(published);
+  const name = { spoolId: 'a', atMs: 1, position: '1', words: RULE_SET_SCHEMA };
+  const ruleSets = [{ organisation: 'first', position: '1' }];
+  const line = serialiseDecision({
+    ...name,
+    ruleBooks: ruleSets,
+    ...decideAndRecord(() => compiled, view, []),
+  });
+  const trier = createDraftEvaluator({
+    published,
+    draft,
+    excludedOrganisations: [],
+    mailsMax: 10,
+    sinceMs: 0,
+    ...trial,
+  });
+  trier.add(line);
+  return trier.result();
+}
+
+it('reports that a message would be sent unencrypted, and nothing if nothing changes', () => {
+  assert.deepEqual(
+    trialResult('inside', createRuleSet({ do: 'nothing' })).changes.map(({ effect }) => effect),
+    ['in-clear'],
+  );
+  assert.deepEqual(trialResult('inside', createRuleSet(encrypt)).changed, []);
+  assert.notEqual(trialResult('outside', createRuleSet({ do: 'nothing' })).changes[0]?.effect, 'in-clear');
+});
+
+it('names the protection that a delivered message would lose, also from the report of an older gateway', () => {
+  const sign = { do: 'sign' };
+  const published = createRuleSet(sign, encrypt);
+  for (const [draft, lost] of [
+    [createRuleSet(encrypt), ['signature']],
+    [createRuleSet(sign), ['encryption']],
+    [createRuleSet({ do: 'nothing' }), ['encryption', 'signature']],
+    [createRuleSet({ do: 'hold', reason: 'signed by nobody' }), []],
+    [createRuleSet(sign, { ...encrypt, headers: 'hidden' }), []],
+  ] as const) {
+    const [change] = trialResult('inside', draft, undefined, { published }).changes;
+    const { loses, ...older } = change!;
+    assert.deepEqual([loses, getLosses(older)], [lost, lost]);
+  }
+});
+
+it('warns if TLS would replace encryption, or if a scan would be dropped', () => {
+  const scan = { do: 'scan', infected: 'hold', unscannable: 'hold' };
+  const losses = (draft: RuleSet) =>
+    trialResult('inside', draft, undefined, { published: createRuleSet(scan, encrypt) }).changes.map(
+      ({ loses }) => loses,
+    );
+  assert.deepEqual(losses(createRuleSet(scan, { ...encrypt, methods: ['tls', 'smime'] })), [['encryption']]);
+  assert.deepEqual(losses(createRuleSet(encrypt)), [['scan']]);
+  assert.deepEqual(losses(createRuleSet({ do: 'hold' })), [[]]);
+  assert.deepEqual(losses(createRuleSet(scan, encrypt)), []);
+});
+
+it('examines and counts only the messages that the rule set governs', () => {
+  const counts = (trial: Partial<DraftTestRequest>): number[] => {
+    const { mails, changed } = trialResult('inside', createRuleSet({ do: 'nothing' }), undefined, trial);
+    return [mails.length, changed.length];
+  };
+  assert.deepEqual(counts({ organisation: 'first', excludedOrganisations: ['first'] }), [1, 1]);
+  assert.deepEqual(counts({ organisation: 'town' }), [0, 0]);
+  assert.deepEqual(counts({ excludedOrganisations: ['first'] }), [0, 0]);
+});
+
+it('has facts about a forwarding target who is also a recipient, as the replay does', () => {
+  const ruleSet = createRuleSet(encrypt, { do: 'forward', to: ['carol@partner.example'] });
+  const facts = (address: string) => ({ address, isOurs: false, possible, impossibleBecause: {} });
+  const view = {
+    mail: {
+      zone: 'inside',
+      sender: alice,
+      author: alice,
+      commands: new Set(),
+      header: () => [],
+      attachments: [],
+    },
+    recipients: [facts(bob), facts('carol@partner.example')],
+    past: [],
+    isPortalCopy: false,
+    wordsGiven: [],
+  } as unknown as DecisionView;
+  const compiled = compileRuleSet(ruleSet);
+  const place = { organisation: 'first', position: '1' };
+  const name = { spoolId: 'a', atMs: 1, position: '1', words: RULE_SET_SCHEMA, ruleBooks: [place, place] };
+  const line = serialiseDecision({ ...name, ...decideAndRecord(() => compiled, view, []) });
+  const traced = [{ recipient: bob, rule: 'All', reasons: [] }];
+  const [replayed] = replayDecision(parseDecision(line), new Map([['1', ruleSet]]), traced);
+  assert.deepEqual(replayed?.differences, []);
+  const trier = createDraftEvaluator({
+    published: createRuleSet(encrypt),
+    draft: ruleSet,
+    excludedOrganisations: [],
+    mailsMax: 10,
+    sinceMs: 0,
+  });
+  trier.add(line);
+  assert.deepEqual(trier.result().unknown, []);
+});
+
+it('does not report a message as quarantined just because its sender needed no directory lookup', () => {
+  const byGroup = createRuleSet(encrypt);
+  const when = { group: { of: 'sender', is: 'Board' } } as const;
+  const draft = parseRuleSet({
+    version: 1,
+    rules: [{ name: 'Board', when, passes: [{ actions: [{ do: 'nothing' }] }] }, ...byGroup.rules],
+  });
+  assert.ok('ruleSet' in draft, JSON.stringify(draft));
+  const asked = { addresses: [alice], directory: 'Office', otherwise: 'hold' as const, waitMs: 0 };
+  const found = (because: 'not-asked' | 'silent') =>
+    trialResult('inside', draft.ruleSet, { attributes: {}, groups: [], unknown: { ...asked, because } });
+  const { changed, unknown } = found('not-asked');
+  assert.equal(changed.length, 0);
+  assert.deepEqual(
+    unknown.map(({ asked }) => asked),
+    ['*people'],
+  );
+  assert.equal(found('silent').changes[0]?.effect, 'held');
+});
+
+it('does not guess whether a new forwarding target has a key', () => {
+  const forward = { do: 'forward', to: ['eve@else.example'] };
+  const { changed, unknown } = trialResult('outside', createRuleSet(encrypt, forward));
+  assert.equal(changed.length, 0);
+  assert.deepEqual(
+    unknown.map(({ asked }) => asked),
+    ['eve@else.example'],
+  );
+});

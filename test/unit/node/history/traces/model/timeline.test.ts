@@ -1,0 +1,224 @@
+/** The readable history of a message: its events in order, and the deciding reason for each recipient. */
+
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { describeReasons, methodName, type Reason, reason } from '#domain/policy/reasons.ts';
+import { buildTrace } from '#node/history/traces/model/build-trace.ts';
+import { explainOutcome, type OutcomeExplanation } from '#node/history/traces/model/explain-outcome.ts';
+import { buildTimeline } from '#node/history/traces/model/timeline.ts';
+import { mergeParts, withRecords } from '#node/history/traces/model/trace-parts.ts';
+import { type MessageRecords, NO_PARTS, readTraceLine } from '#node/history/traces/model/trace-records.ts';
+import { journals, QUARANTINED_ID } from '#test/support/node/history/trace-fixture.ts';
+
+const [, quarantined] = journals.protect;
+const [recipient] = quarantined?.recipients ?? [];
+const otto = 'otto@old.example';
+const atMs = quarantined?.atMs ?? 0;
+const act = {
+  event: 'acted',
+  act: 'released',
+  atMs: atMs + 9_000,
+  spoolId: QUARANTINED_ID,
+  holdId: 'h',
+  recipients: [otto],
+};
+const copies = [{ queueId: 'q9', deliverTo: otto, protection: 'smime encrypted' }];
+const sent = {
+  traceId: QUARANTINED_ID,
+  queueId: 'q9',
+  recipients: [otto],
+  nextHop: 'mx.old.example',
+  tls: null,
+};
+const LINES = [
+  ['receive', journals.receive[1]],
+  ['protect', quarantined],
+  ['web', { ...act, by: 'operator/olga', reason: 'key is here' }],
+  [
+    'protect',
+    {
+      ...quarantined,
+      atMs: atMs + 10_000,
+      recipients: [{ ...recipient, end: 'delivered', why: '', copies }],
+    },
+  ],
+  ['send', { ...sent, event: 'deferred', atMs: atMs + 11_000, reply: '451 later' }],
+  ['send', { ...sent, event: 'delivered', atMs: atMs + 71_000, reply: '250 Ok' }],
+] as const;
+
+const partsOf = (lines: readonly (typeof LINES)[number][]): MessageRecords =>
+  lines.reduce<MessageRecords>((parts, [journal, record]) => {
+    const read = readTraceLine(journal, JSON.stringify(record));
+    assert.ok(read, journal);
+    return withRecords(parts, [read]);
+  }, NO_PARTS);
+
+describe('a message in webmail', () => {
+  const inMailbox = [{ queueId: 'q9', deliverTo: otto, protection: 'webmail' }];
+  const decided = {
+    ...quarantined,
+    recipients: [{ ...recipient, end: 'delivered', why: '', copies: inMailbox }],
+  };
+  const notification = { ...sent, queueId: 'q10', event: 'delivered', atMs: atMs + 2_000, reply: '250 Ok' };
+  const mark = (what: string, after: number) =>
+    [
+      'protect',
+      { event: 'mailbox', act: what, atMs: atMs + after, spoolId: QUARANTINED_ID, recipient: otto },
+    ] as const;
+  const lines = [
+    ['protect', decided],
+    ['send', { ...sent, event: 'delivered', atMs: atMs + 1_000, reply: 'kept' }],
+    ['send', notification],
+    mark('answered', 9_000),
+    mark('read', 8_000),
+    mark('read', 4_000),
+  ] as const;
+  const parts = partsOf(lines as unknown as typeof LINES);
+
+  it('shows once each when its recipient was notified, read it and replied, as first reported by any server', () => {
+    const [first] = buildTrace(QUARANTINED_ID, parts).decision?.recipients ?? [];
+    assert.deepEqual(
+      first?.mailbox?.map(({ act: what, atMs: at }) => [what, at - atMs]),
+      [
+        ['announced', 2_000],
+        ['read', 4_000],
+        ['answered', 9_000],
+      ],
+    );
+    assert.deepEqual(
+      buildTimeline(parts).flatMap(({ what }) => (what.startsWith('mailbox') ? [what] : [])),
+      ['mailbox-read', 'mailbox-answered'],
+    );
+  });
+
+  const marksIn = (known: typeof parts) =>
+    buildTrace(QUARANTINED_ID, known).decision?.recipients.find(({ recipient }) => recipient === otto)
+      ?.mailbox;
+
+  it('is the same from two gateways, in any order', () => {
+    const other = partsOf([['protect', decided], mark('read', 3_000)] as unknown as typeof LINES);
+    const marks = [mergeParts(parts, other), mergeParts(other, parts)].map((merged) =>
+      marksIn(merged)?.map(({ act: what, atMs: at }) => [what, at - atMs]),
+    );
+    assert.deepEqual(marks[0], marks[1]);
+    assert.deepEqual(marks[0]?.[1], ['read', 3_000]);
+  });
+
+  it('is summarised in one sentence, which no other message gets', () => {
+    const [first] = buildTrace(QUARANTINED_ID, parts).decision?.recipients ?? [];
+    assert.ok(first);
+    assert.equal(explainOutcome(first).kind, 'mailbox');
+    assert.equal(marksIn(partsOf(LINES)), undefined);
+  });
+});
+
+describe('the history of a message', () => {
+  it('shows the quarantine, who released it and each delivery attempt, with the time in between', () => {
+    const timeline = buildTimeline(partsOf(LINES)).map(({ what, afterMs }) => [what, afterMs]);
+    assert.deepEqual(timeline, [
+      ['received', 0],
+      ['hold', 50],
+      ['act-released', 9_000],
+      ['queued', 1_000],
+      ['attempt-deferred', 1_000],
+      ['attempt-delivered', 60_000],
+    ]);
+  });
+
+  it('is the same if lines are read twice, or if two gateways each know a part of it', () => {
+    const whole = buildTimeline(partsOf(LINES));
+    assert.deepEqual(buildTimeline(partsOf([...LINES, ...LINES])), whole);
+    assert.deepEqual(buildTimeline(mergeParts(partsOf(LINES), partsOf(LINES.slice(0, 3)))), whole);
+  });
+});
+
+describe("the reason for a recipient's protection", () => {
+  const answer = (over: object): OutcomeExplanation =>
+    explainOutcome({
+      rule: 'R',
+      reasons: ['direction: outgoing'],
+      end: 'delivered',
+      why: '',
+      copies: [],
+      ...over,
+    });
+  const left = (protection: string) => ({
+    copies: [{ queueId: 'q', deliverTo: otto, protection, attempts: [] }],
+  });
+
+  it('is no rule for a decryption request, whether or not anything was decrypted', () => {
+    const request = { rule: null, reasonCodes: [reason('decrypt.requested', { owner: otto })] };
+    for (const over of [left('clear'), { end: 'deleted' as const }])
+      assert.deepEqual(answer({ ...request, ...over }), { kind: 'decrypt-request', rule: '' });
+    assert.equal(answer({ ...request, end: 'hold' }).kind, 'held');
+  });
+
+  it('is not the rule if the gateway had to add the encryption', () => {
+    const added = { ...left('webmail'), reasonCodes: [reason('step.repeatsHiddenSubject')] };
+    assert.deepEqual(answer(added), { kind: 'mailbox', rule: '' });
+    assert.deepEqual(answer(left('webmail')), { kind: 'mailbox', rule: 'R' });
+  });
+
+  it("is a rule that did not require it, a missing key, or the sender's own encryption", () => {
+    assert.deepEqual(answer(left('clear')), { kind: 'not-asked', rule: 'R' });
+    const reasons = [
+      'smime not possible: no certificate known',
+      'openpgp not possible: no key known',
+      'no encryption possible, the rule says: clear',
+    ];
+    const missing = ['smime', 'openpgp'];
+    assert.deepEqual(answer({ reasons, ...left('smime signed') }), {
+      kind: 'not-possible',
+      missing,
+      rule: 'R',
+    });
+    const before = ['already encrypted by the sender: not encrypted twice'];
+    assert.equal(answer({ reasons: before, ...left('clear') }).kind, 'encrypted-before');
+    assert.equal(answer({ reasons: ['direction: internal'], ...left('untouched') }).kind, 'inside');
+  });
+
+  it('is the same for a trace with reason codes', () => {
+    const of = (...steps: Reason[]) => answer({ ...describeReasons(steps), ...left('clear') });
+    const noKey = reason('step.methodUnavailable', {
+      method: methodName('smime'),
+      cause: reason('cause.noCertificate'),
+    });
+    assert.deepEqual(of(noKey, reason('step.noEncryption.clear')), {
+      kind: 'not-possible',
+      missing: ['smime'],
+      rule: 'R',
+    });
+    assert.equal(of(reason('step.alreadyEncrypted')).kind, 'encrypted-before');
+    assert.equal(of(reason('step.meeting.untouched')).kind, 'meeting');
+    assert.equal(of(reason('step.meetingWarning')).kind, 'not-asked');
+    assert.equal(of(reason('step.direction.internal')).kind, 'inside');
+  });
+
+  it('is the removal of its content for an automatic message that the rule would encrypt', () => {
+    for (const removed of ['all', 'quotes'] as const) {
+      const steps = describeReasons([reason(`step.stripped.${removed}`)]);
+      assert.deepEqual(answer({ ...steps, ...left('clear') }), { kind: 'stripped', removed, rule: 'R' });
+    }
+  });
+
+  it('distinguishes a bounce by a rule from a message that matches no rule', () => {
+    const bounced = { end: 'back-to-sender', why: 'no-rule-matches' };
+    assert.deepEqual(answer(bounced), { kind: 'returned', why: 'bounced-by-rule', rule: 'R' });
+    assert.deepEqual(answer({ ...bounced, rule: null }), {
+      kind: 'returned',
+      why: 'no-rule-matches',
+      rule: '',
+    });
+  });
+
+  it('does not blame the rule for a pending lookup or for the last check', () => {
+    assert.equal(answer({ end: 'hold', why: 'below-floor-button' }).rule, '');
+    assert.equal(answer({ end: 'hold', why: 'lookup-pending' }).rule, '');
+  });
+
+  it('never says encrypted if any copy is unencrypted', () => {
+    assert.equal(answer(left('pdf, carrier signed with smime')).kind, 'encrypted');
+    const two = { copies: [...left('smime encrypted').copies, ...left('clear').copies] };
+    assert.equal(answer(two).kind, 'not-asked');
+  });
+});

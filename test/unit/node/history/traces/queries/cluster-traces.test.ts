@@ -1,0 +1,231 @@
+/** Searching the traces of all gateways: merged by time and paginated, with a report of which gateways responded. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { listMessages } from '#node/admin/features/mail/messages/messages-router.ts';
+import { buildTrace, toTimeKey } from '#node/history/traces/model/build-trace.ts';
+import type { MessageState } from '#node/history/traces/model/message-status.ts';
+import { withRecords } from '#node/history/traces/model/trace-parts.ts';
+import { type MessageRecords, NO_PARTS, readTraceLine } from '#node/history/traces/model/trace-records.ts';
+import {
+  type ClusterTraces,
+  createClusterTraces,
+  type GatewayResponse,
+  type QueryGateways,
+} from '#node/history/traces/queries/cluster-traces.ts';
+import type { TraceResponseSource } from '#node/history/traces/queries/trace-query.ts';
+import { journals, MAIL_ID } from '#test/support/node/history/trace-fixture.ts';
+
+type Mails = Readonly<Record<string, MessageRecords>>;
+
+const START = Date.UTC(2026, 10, 23, 9, 0);
+const received = (spoolId: string, atMs: number): MessageRecords =>
+  partsOf('receive', { ...journals.receive[0]!, spoolId, atMs });
+
+function partsOf(journal: 'receive' | 'protect' | 'send', record: object, before = NO_PARTS): MessageRecords {
+  const read = readTraceLine(journal, JSON.stringify(record));
+  assert.ok(read);
+  return withRecords(before, [read]);
+}
+
+/** A gateway that serves these messages. */
+function source(
+  of: string | null,
+  mails: Mails,
+  question: Parameters<QueryGateways>[0],
+): TraceResponseSource {
+  if (question.ask === 'parts') {
+    const known = question.spoolIds.flatMap((spoolId) =>
+      mails[spoolId] ? [{ spoolId, parts: mails[spoolId] }] : [],
+    );
+    return { of, moments: [], next: null, mails: known };
+  }
+  if (question.ask !== 'find') return { of, moments: [], next: null, mails: [] };
+  const { state, before, limit, isOldestFirst } = question;
+  const fits = Object.entries(mails)
+    .filter(([id, parts]) => state === null || buildTrace(id, parts).state === state)
+    .map(([id, parts]) => toTimeKey(parts, id))
+    .filter((moment) => before === null || (isOldestFirst ? moment > before : moment < before))
+    .sort();
+  if (!isOldestFirst) fits.reverse();
+  const moments = fits.slice(0, limit);
+  return { of, moments, next: fits.length > limit ? moments.at(-1)! : null, mails: [] };
+}
+
+interface World {
+  readonly [name: string]: {
+    readonly own: Mails;
+    readonly copies?: Readonly<Record<string, Mails>>;
+    readonly isEarlier?: boolean;
+  } | null;
+}
+
+const nodeOf = (name: string): string => `${name}-0000000a`;
+
+function tracesOf(world: World): ClusterTraces {
+  return createClusterTraces(async (question) =>
+    Object.entries(world).map(([name, gateway]): GatewayResponse => {
+      if (gateway === null || (gateway.isEarlier && 'isOldestFirst' in question))
+        return { node: nodeOf(name), name, sources: null };
+      const copies = Object.entries(gateway.copies ?? {});
+      return {
+        node: nodeOf(name),
+        name,
+        sources: [
+          source(null, gateway.own, question),
+          ...copies.map(([of, mails]) => source(nodeOf(of), mails, question)),
+        ],
+      };
+    }),
+  );
+}
+
+const ALL = { search: '', state: null as MessageState | null, before: null as string | null, limit: 3 };
+
+/** Reads all pages in turn, and checks that oldest-first order gives the same messages. */
+async function walk(traces: ClusterTraces, state: MessageState | null = null): Promise<string[]> {
+  const ids = await pages(traces, state, '-atMs');
+  assert.deepEqual(await pages(traces, state, 'atMs'), ids.toReversed());
+  return ids;
+}
+
+async function pages(traces: ClusterTraces, state: MessageState | null, order: string): Promise<string[]> {
+  const ids: string[] = [];
+  for (let before: string | null = null; ; ) {
+    const { rows, next } = await listMessages(traces, { ...ALL, state, before, order });
+    ids.push(...rows.map(({ spoolId }) => spoolId));
+    if (next === null) return ids;
+    assert.ok(before === null || (order === 'atMs' ? next > before : next < before), 'no page goes back');
+    before = next;
+  }
+}
+
+describe('a search across all gateways', () => {
+  it('merges by time, page by page, and omits nothing', async () => {
+    const first: Record<string, MessageRecords> = {};
+    const second: Record<string, MessageRecords> = {};
+    const all: string[] = [];
+    for (let n = 0; n < 20; n++) {
+      const id = `mail-${String(n).padStart(2, '0')}`;
+      // Unequal shares, so that the busier gateway's page ends earlier.
+      (n % 5 === 0 ? second : first)[id] = received(id, START + n * 1000);
+      all.unshift(id);
+    }
+    const traces = tracesOf({ 'gw-1': { own: first }, 'gw-2': { own: second } });
+    assert.deepEqual(await walk(traces), all);
+    const { rows, silent } = await traces.search({ ...ALL, limit: 100 });
+    assert.deepEqual(
+      rows.map(({ gateways }) => gateways[0]?.name),
+      all.map((id) => (Number(id.slice(5)) % 5 === 0 ? 'gw-2' : 'gw-1')),
+    );
+    assert.deepEqual(silent, []);
+  });
+
+  it('shows a message that one gateway accepted and another took over once, with the data of both', async () => {
+    const decided = partsOf('protect', { ...journals.protect[0]!, atMs: START + 30_000 });
+    const done = journals.send.reduce((parts, record) => partsOf('send', record, parts), decided);
+    // When the first gateway returns, it drops what it had queued.
+    const dropped = {
+      ...journals.send[0]!,
+      event: 'removed',
+      by: 'cluster',
+      atMs: START + 90_000,
+      reply: '',
+    };
+    const others = Object.fromEntries(
+      Array.from({ length: 6 }, (_, n) => [`m-${n}`, received(`m-${n}`, START + 1000 + n * 5000)]),
+    );
+    const traces = tracesOf({
+      'gw-1': { own: { [MAIL_ID]: partsOf('send', dropped, received(MAIL_ID, START)) } },
+      'gw-2': { own: { ...others, [MAIL_ID]: done } },
+    });
+    const ids = await walk(traces);
+    assert.deepEqual(ids, ['m-5', 'm-4', 'm-3', 'm-2', 'm-1', 'm-0', MAIL_ID]);
+    assert.deepEqual(await walk(traces, 'in-line'), ids.slice(0, 6)); // This is how it looks to the first gateway alone.
+    assert.deepEqual(await walk(traces, 'sent'), [MAIL_ID]);
+    const { mail } = await traces.get(MAIL_ID);
+    assert.deepEqual(mail?.gateways, [
+      { name: 'gw-1', isCopy: false },
+      { name: 'gw-2', isCopy: false },
+    ]);
+    assert.equal(mail?.state, 'sent');
+    assert.equal(mail?.session?.helo, 'mail.example.org');
+  });
+
+  it("finds a message that was taken over by the second gateway's result, wherever a page ends", async () => {
+    const sent = (atMs: number): MessageRecords =>
+      journals.send.reduce(
+        (parts, record) => partsOf('send', record, parts),
+        partsOf('protect', { ...journals.protect[0]!, atMs }),
+      );
+    const between = Array.from({ length: 6 }, (_, n) => [`m-${n}`, sent(START + 1000 + n)] as const);
+    const traces = tracesOf({
+      'gw-1': { own: { taken: received('taken', START) } },
+      'gw-2': { own: { ...Object.fromEntries(between), taken: sent(START + 30_000) } },
+    });
+    assert.deepEqual(await walk(traces, 'sent'), ['taken', 'm-5', 'm-4', 'm-3', 'm-2', 'm-1', 'm-0']);
+  });
+
+  it('reports a gateway that cannot list oldest first, and uses its replica instead', async () => {
+    const old = { old: received('old', START) };
+    const own = { young: received('young', START + 1) };
+    const earlier = { own: old, isEarlier: true };
+    const copied = tracesOf({ 'gw-1': { own, copies: { 'gw-2': old } }, 'gw-2': earlier });
+    assert.deepEqual(await walk(copied), ['young', 'old']);
+    const bare = tracesOf({ 'gw-1': { own }, 'gw-2': earlier });
+    const { silent } = await listMessages(bare, { ...ALL, order: 'atMs' });
+    assert.deepEqual(silent, [{ name: 'gw-2', hasCopy: false }]);
+    assert.deepEqual((await listMessages(bare, { ...ALL, order: 'sender' })).silent, []);
+  });
+
+  it('sorts the newest messages by another field, and continues to the older ones', async (context) => {
+    context.mock.timers.enable({ apis: ['Date'] }); // No response times out, however slow the machine is.
+    const mails = Array.from({ length: 260 }, (_, n) => {
+      const sender = `p${(n * 7) % 260}@example.org`;
+      const record = { ...journals.receive[0]!, spoolId: `m-${n}`, atMs: START + n, sender };
+      return [record.spoolId, partsOf('receive', record)] as const;
+    });
+    const half = (rest: number) => ({ own: Object.fromEntries(mails.filter((_, n) => n % 2 === rest)) });
+    const traces = tracesOf({ 'gw-1': half(0), 'gw-2': half(1) });
+    const senders = (some: typeof mails): string[] =>
+      some
+        .map(([, parts]) => Number(parts.received?.sender?.replace(/\D/g, '')))
+        .sort((a, b) => b - a)
+        .map((n) => `p${n}@example.org`);
+    const asked = { ...ALL, order: '-sender', limit: 250 };
+    const first = await listMessages(traces, asked);
+    const second = await listMessages(traces, { ...asked, before: first.next });
+    assert.deepEqual(
+      [first, second].map(({ rows }) => rows.map(({ sender }) => sender)),
+      [senders(mails.slice(10)), senders(mails.slice(0, 10))],
+    );
+    assert.equal(second.next, null);
+  });
+
+  it("shows a lost gateway's messages from its replica and says so, but prefers the gateway itself when it is up", async () => {
+    const lost = { lost: received('lost', START) };
+    const holder = { own: {}, copies: { 'gw-2': lost } };
+    const gone = tracesOf({ 'gw-1': { own: {} }, 'gw-2': null, 'gw-3': holder });
+    const page = await gone.search(ALL);
+    assert.deepEqual(page.rows[0]?.gateways, [{ name: 'gw-2', isCopy: true }]);
+    assert.deepEqual(page.silent, [{ name: 'gw-2', hasCopy: true }]);
+    const there = tracesOf({ 'gw-1': { own: {} }, 'gw-2': { own: lost }, 'gw-3': holder });
+    assert.deepEqual((await there.get('lost')).mail?.gateways, [{ name: 'gw-2', isCopy: false }]);
+    const bare = tracesOf({ 'gw-1': { own: {} }, 'gw-2': null, 'gw-3': { own: {} } });
+    assert.deepEqual(await bare.get('lost'), { mail: null, silent: [{ name: 'gw-2', hasCopy: false }] });
+  });
+
+  it('names a removed gateway by its node ID', async () => {
+    const traces = tracesOf({
+      'gw-1': { own: {}, copies: { 'gw-9': { old: received('old', START) } } },
+      'gw-2': { own: {} },
+    });
+    const { rows, silent } = await traces.search(ALL);
+    assert.deepEqual(rows[0]?.gateways, [{ name: nodeOf('gw-9'), isCopy: true }]);
+    assert.deepEqual(silent, []);
+  });
+
+  it('names no gateway if there is only one', async () => {
+    const traces = tracesOf({ '': { own: { one: received('one', START) } } });
+    assert.deepEqual((await traces.search(ALL)).rows[0]?.gateways, []);
+  });
+});
