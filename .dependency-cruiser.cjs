@@ -8,7 +8,20 @@ const only = (name, from, allowed) => ({
 
 /** The layers of a top-level folder, lowest first. A layer imports only from itself and the layers below it. */
 const LAYERS = {
-  node: ['platform', 'formats', 'storage', 'pki', 'cluster', 'partners', 'mail', 'host', 'admin', 'programs'],
+  node: [
+    'platform',
+    'formats',
+    'storage',
+    'pki',
+    'cluster',
+    'partners',
+    'mail',
+    'history',
+    'privacy',
+    'host',
+    'admin',
+    'programs',
+  ],
   domain: ['kernel', 'formats', 'users', 'pki', 'policy', 'partners', 'mail', 'admin', 'cluster'],
 };
 const layerRules = Object.entries(LAYERS).flatMap(([root, layers]) => [
@@ -68,6 +81,12 @@ module.exports = {
       to: {
         path: '^node/(pki/keys|storage/ledger|mail/(protect|pipeline|notices|offline)|admin|formats/crypto)/',
       },
+    },
+    {
+      name: 'history-and-privacy-are-outside-protect',
+      severity: 'error',
+      from: { path: '^node/(history|privacy)/' },
+      to: { path: '^node/mail/protect/' },
     },
     {
       name: 'not-to-dev-dep',

@@ -25,12 +25,14 @@ import { pollFileEdits } from '#node/admin/features/system/settings/file-edits.t
 import { createSecretSharing } from '#node/admin/features/system/settings/share-secrets.ts';
 import type { Upgrades } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import { createDirectorySyncJob } from '#node/admin/features/users/directory-sync/sync-job.ts';
-import { findErasedPlaceholder, resumeErasures } from '#node/admin/features/users/erasure/erasure-service.ts';
+import { findErasedPlaceholder } from '#node/admin/features/users/erasure/erasure-service.ts';
+import { toErasurePorts } from '#node/admin/features/users/erasure/execute-erasure.ts';
 import { createSupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { toCaSettings } from '#node/pki/ca/ca-ports.ts';
 import { createCertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { createCertificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
+import { resumeErasures } from '#node/privacy/erasure/erase.ts';
 import type { ServerDeps } from './services.ts';
 
 /** For cheap jobs that an operator may be waiting for. Work interrupted by shutdown resumes after the next start. */
@@ -84,7 +86,7 @@ export function createAdminJobs(
       intervalMs: 10 * SECOND_MS,
       runAtStart: true,
       detached: true,
-      run: () => resumeErasures({ ...deps, ca }, isLeaderFor('erasures')),
+      run: () => resumeErasures(toErasurePorts({ ...deps, ca }), isLeaderFor('erasures')),
     },
     {
       name: 'erase addresses from local files',

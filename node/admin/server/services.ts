@@ -58,6 +58,7 @@ import { createOcrCheck } from '#node/admin/features/monitoring/configuration/oc
 import type { LocalReports } from '#node/admin/features/monitoring/reports/local-reports.ts';
 import { reportsService } from '#node/admin/features/monitoring/reports/reports-service.ts';
 import { createGatewayCountsService } from '#node/admin/features/monitoring/status/gateway-counts.ts';
+import { replicationAlerts, retentionAlerts } from '#node/admin/features/monitoring/status/history-alerts.ts';
 import { routeAuthAlerts } from '#node/admin/features/monitoring/status/route-auth-alerts.ts';
 import { statusService } from '#node/admin/features/monitoring/status/status-service.ts';
 import { contactService } from '#node/admin/features/partners/contact/contact-service.ts';
@@ -126,7 +127,7 @@ import { erasureService, findErasedPlaceholder } from '#node/admin/features/user
 import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { externalUsersService } from '#node/admin/features/users/users/external-users-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
-import type { AlertSource, AlertSources } from '#node/admin/server/api/alert-source.ts';
+import type { AlertSources } from '#node/admin/server/api/alert-source.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 import type { OfflineActionDeps } from '#node/admin/server/api/offline-actions.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
@@ -181,7 +182,7 @@ export interface ServerDeps extends OfflineActionDeps {
   readonly localReports: LocalReports;
   readonly listHistoryCopies: ListHistoryCopies;
   readonly surveyHistory: () => Promise<HistorySurvey>;
-  readonly historyAlerts: AlertSource;
+  readonly replication: { listOverdue(): string[] };
   readonly queue: Omit<QueueService, keyof DigestService>;
   readonly readScheduler: ReturnType<typeof createReadScheduler>;
   readonly eraseLocally: EraseLocally;
@@ -247,8 +248,8 @@ function createFeatureServices(deps: ServerDeps, access: AccessRules, past: Past
     issuers: issuerAlerts(models),
     channels: channelAlerts(deps),
     backup: backupAlerts(deps),
-    retention: () => deps.retention.alerts(),
-    history: deps.historyAlerts,
+    retention: () => retentionAlerts(deps.retention.status()),
+    history: () => replicationAlerts(deps.replication.listOverdue()),
     offlineConflicts: () => deps.offlineConflicts.alerts(),
     routes: routeAlerts(deps),
     cloud: attributionAlerts(deps),

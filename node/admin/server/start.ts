@@ -19,6 +19,8 @@ import { createSampler } from '#node/admin/features/monitoring/incidents/sampler
 import { createLocalReports, reportHandlers } from '#node/admin/features/monitoring/reports/local-reports.ts';
 import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
 import { gatewayCountsHandler } from '#node/admin/features/monitoring/status/local-counts.ts';
+import { importJournals } from '#node/admin/features/pki/imports/import-journal.ts';
+import { unreadableRecordsError } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { endpointsHandler } from '#node/admin/features/system/endpoints/known-gateways.ts';
 import { createAddressMonitor } from '#node/admin/features/system/service-address/address-monitor.ts';
@@ -110,7 +112,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     feed,
     nowMs,
   };
-  const reader = shutdown.add(createRecordReader(layout));
+  const reader = shutdown.add(createRecordReader(layout, unreadableRecordsError));
   const isInternal = (address: string): boolean => models.users.findDomain(address) !== null;
   const getTimeZone = (): string => resolveTimeZone(settings);
   const gateways = shutdown.add(createOtherGateways(cluster, peerProxy));
@@ -163,7 +165,13 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
   };
   const outbox = shutdown.add(createSessionOutbox(baseDeps, openLocalStore(layout, 'sessions', log)));
   const codes = createCodeClaims({ ...deps, cluster, peerProxy }, openLocalStore(layout, 'used-codes', log));
-  const removalDeps = { ...deps, traces, alertMonitor, removalLock: new Lock() };
+  const removalDeps = {
+    ...deps,
+    traces,
+    alertMonitor,
+    imports: importJournals(layout),
+    removalLock: new Lock(),
+  };
   const erasure = createLocalErasure({ ...removalDeps, reader });
   const retention = createRetention({
     ...removalDeps,
@@ -191,7 +199,7 @@ export async function startAdminServer(context: ProcessContext, nowMs: () => num
     localReports,
     listHistoryCopies: history.listCopies,
     surveyHistory: history.survey,
-    historyAlerts: replication.alerts,
+    replication,
     queue,
     archive: quarantine,
     protect: quarantine,

@@ -2,7 +2,6 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Lock } from '#domain/kernel/lock.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { createWorkerPool } from '#node/mail/workers/worker-pool.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type Request, type Result, rejectUnknownMethod } from '#node/platform/ipc/port.ts';
@@ -15,12 +14,13 @@ const TIMEOUT_MS = 60_000; // Ten thousand messages take a few seconds.
 
 export type RecordReader = ReturnType<typeof createRecordReader>;
 
-export function createRecordReader({
-  decisions,
-  historyCopies,
-  decisionsPublicKey,
-  keysDecisionsSocket,
-}: Layout) {
+/** Builds the error for a job that failed, in the terms of those who call the reader. */
+export type UnreadableRecordsError = (detail: string) => Error;
+
+export function createRecordReader(
+  { decisions, historyCopies, decisionsPublicKey, keysDecisionsSocket }: Layout,
+  unreadableRecordsError: UnreadableRecordsError,
+) {
   const pool = createWorkerPool<RecordJob, unknown>({
     entry: new URL('./records-worker.ts', import.meta.url),
     workers: 0, // No idle workers.
@@ -32,11 +32,11 @@ export function createRecordReader({
   });
   const lock = new Lock(); // Each may need a lot of memory.
   return {
-    /** Rejects with `AdminRefusal` if the records cannot be read now. */
+    /** Rejects with `unreadableRecordsError` if the records cannot be read now. */
     async run<Name extends keyof RecordJobs>(name: Name, params: Request<RecordJobs[Name]>) {
       const result = await lock.run(() => pool.run({ method: name, params } as RecordJob, 'dedicated'));
       if (result.kind === 'done') return result.report as Result<RecordJobs[Name]>;
-      throw new AdminRefusal('unavailable', 'policy.recordsUnreadable', { detail: result.reason });
+      throw unreadableRecordsError(result.reason);
     },
     stop: () => pool.stop(),
   };

@@ -8,7 +8,6 @@
 import { z } from 'zod';
 import type { Lock } from '#domain/kernel/lock.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
-import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import {
   HISTORY_HANDOVER,
   handoverRequestSchema,
@@ -126,11 +125,11 @@ export class HistoryReplicator {
     }
   }
 
-  alerts(): Alert[] {
-    const names = [...this.#uncopiedSince].flatMap(([name, since]) =>
+  /** The names of the gateways whose history has lacked a second copy for too long. */
+  listOverdue(): string[] {
+    return [...this.#uncopiedSince].flatMap(([name, since]) =>
       performance.now() - since > UNCOPIED_MS_MAX ? [name] : [],
     );
-    return names.length === 0 ? [] : [createAlert('amber', 'history-uncopied', { names: names.join(', ') })];
   }
 
   /** Resolves when the transfers in progress have ended. */

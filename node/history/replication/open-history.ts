@@ -1,16 +1,17 @@
 /** Connects history replication to this gateway's stores. */
+
 import { statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { SECOND_MS } from '#domain/kernel/time-units.ts';
 import { createRecordScrubber } from '#domain/users/erasure/scrub-record.ts';
-import type { Alert } from '#node/admin/server/api/alert-source.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { PeerHandler } from '#node/cluster/requests/gateway-requests.ts';
 import { isExpiredRow } from '#node/history/traces/search-index/trace-copy.ts';
 import { fileTag } from '#node/platform/files/file-tag.ts';
+import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { Row, RowStore } from '#node/storage/trace/change-log.ts';
 import { JOURNALS } from '#node/storage/trace/journal.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 import { createDecisionPart, watchDecisionFiles } from './decision-part.ts';
 import { HistoryReplicator, type ReplicatorPorts } from './history-replicator.ts';
 import { createHistorySurveyor, type SurveyPorts } from './history-survey.ts';
@@ -20,8 +21,10 @@ import { createRowPart } from './row-part.ts';
 
 const POLL_MS = 2 * SECOND_MS; // Bounds what a copy lacks if its origin is lost.
 
-type HistoryDeps = Pick<ServiceDeps, 'layout' | 'settings' | 'models' | 'nowMs' | 'log'> &
-  Pick<SurveyPorts, 'gateways' | 'peerProxy'>;
+interface HistoryDeps extends ProcessContext, Pick<SurveyPorts, 'gateways' | 'peerProxy'> {
+  readonly models: ReadModels;
+  readonly nowMs: () => number;
+}
 
 interface HistoryStores extends Pick<ReplicatorPorts, 'appliedErasures' | 'removalLock' | 'restart'> {
   readonly traces: RowStore & { readonly flowRows: RowStore };
@@ -72,7 +75,7 @@ export function openHistory(deps: HistoryDeps) {
   function replicate(stores: HistoryStores): {
     job: Job;
     peerHandlers: PeerHandler[];
-    alerts(): Alert[];
+    listOverdue(): string[];
     idle(): Promise<void>;
   } {
     const { traces, counts, retention } = stores;
@@ -95,7 +98,7 @@ export function openHistory(deps: HistoryDeps) {
     return {
       job: { name: 'replicate history', intervalMs: POLL_MS, runAtStart: true, detached: true, run },
       peerHandlers: [peerHandler, ...replicator.peerHandlers],
-      alerts: () => replicator.alerts(),
+      listOverdue: () => replicator.listOverdue(),
       idle: () => replicator.idle(),
     };
   }

@@ -1,8 +1,8 @@
 /** Replicates the pending CAs, and the signers' certificates that wait for them. Each is a bounded file that is copied whole. */
+
 import { statSync } from 'node:fs';
 import { z } from 'zod';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import {
   formatInactiveCertificates,
   inactiveCertificateSchema,
@@ -15,9 +15,11 @@ import {
   readSeenCas,
   seenCaSchema,
 } from '#node/pki/validation/untrusted-authorities.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
 import { fileTag } from '#node/platform/files/file-tag.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { copyLayout, listOrigins } from '#node/storage/history/copy-layout.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 import type { HistoryPart } from './history-part.ts';
 
 /** Outsiders can keep changing these files, so a large one is offered less often. */
@@ -52,7 +54,10 @@ export interface ListPart extends HistoryPart {
   pruneCopies(): void;
 }
 
-interface PendingCaPorts extends Pick<ServiceDeps, 'layout' | 'models' | 'nowMs'> {
+interface PendingCaPorts {
+  readonly layout: Layout;
+  readonly models: ReadModels;
+  readonly nowMs: () => number;
   readonly ownTags: Readonly<Record<ListName, () => string>>;
 }
 

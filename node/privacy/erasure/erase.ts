@@ -8,7 +8,7 @@
  * password, hence the second check.
  */
 
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { getDomain } from '#domain/formats/address/address.ts';
 import type { Decider } from '#domain/kernel/decider.ts';
@@ -30,7 +30,8 @@ import {
   ERASED_KINDS,
   type Erasable,
   type ErasedKind,
-  erasureDecider,
+  type ErasureCommand,
+  type ErasureInProgress,
   erasureStream,
   mergeRemaining,
   type RemainingData,
@@ -46,39 +47,56 @@ import {
 import { buildErasureStatement } from '#domain/users/erasure/statement.ts';
 import { userDecider, userStream } from '#domain/users/user.ts';
 import { userListDecider, userListStream } from '#domain/users/user-list.ts';
-import { flushPendingDisclosures } from '#node/admin/audit/record-disclosure.ts';
-import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
 import { closePdfMailbox, generateUnusableKey } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
+import { type CommandMeta, execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { findPersonalData, type PersonalDataDeps } from './find-personal-data.ts';
-import { identifySubject } from './identify.ts';
+import { findPersonalData, type PersonalData, type PersonalDataDeps } from './find-personal-data.ts';
+import { identifySubject, type SubjectIdentity } from './identify.ts';
 import type { EraseLocally } from './local-erasure.ts';
 import { applyRedaction, planRedaction } from './redact-log.ts';
 
 const ROUND_DELAY_MS = 1000; // Only milliseconds pass between sealing a secret and recording it.
 const ROUNDS_MAX = 5;
+const RESUME_AFTER_MS = 60_000; // Until then, the gateway that started it is assumed to be working on it.
 
-export interface EraseDeps extends PersonalDataDeps {
+export interface ErasurePorts extends PersonalDataDeps {
+  readonly layout: Layout;
   readonly ca: Pick<CertificateAuthority, 'revoke'>;
   readonly eraseLocally: EraseLocally;
+  /** Waits until the read models have reached the head of the event log. */
+  readonly awaitReadModels: () => Promise<void>;
+  /** Executes a command on an erasure's stream, and waits until the read models reflect it. Rejects if it is refused. */
+  readonly record: (
+    stream: string,
+    command: ErasureCommand,
+    actor: CommandMeta,
+  ) => Promise<ErasureInProgress | null>;
+  /** Appends the disclosures that wait outside the event log, so that the redaction reaches them. */
+  readonly flushDisclosures: () => Promise<void>;
 }
 
-/** The erasures that this process is working on. */
-const erasuresInProgress = new WeakMap<ReadModels, Map<string, Promise<void>>>();
+/** `mail-keeps-arriving`: every round found new data. The erasure stays in progress, and is resumed later. */
+export type ErasureOutcome = 'done' | 'mail-keeps-arriving';
 
-export const isErasing = (models: ReadModels): boolean => (erasuresInProgress.get(models)?.size ?? 0) > 0;
+/** The erasures that this process is working on. */
+const erasuresInProgress = new WeakMap<ReadModels, Map<string, Promise<ErasureOutcome>>>();
+
+const isErasing = (models: ReadModels): boolean => (erasuresInProgress.get(models)?.size ?? 0) > 0;
 
 /** `extraRetained` lists remaining data that only the caller knows about. If it is null, only an erasure in progress is resumed. */
-export function executeErasure(
-  deps: EraseDeps,
+export function runErasure(
+  deps: ErasurePorts,
   address: string,
   extraRetained: readonly RemainingData[] | null,
-  actor: Actor,
-): Promise<void> {
-  const inProgress = memoised(erasuresInProgress, deps.models, () => new Map<string, Promise<void>>());
+  actor: CommandMeta,
+): Promise<ErasureOutcome> {
+  const inProgress = memoised(
+    erasuresInProgress,
+    deps.models,
+    () => new Map<string, Promise<ErasureOutcome>>(),
+  );
   return memoised(inProgress, address, () =>
     (isPseudonym(address)
       ? finishErasure(deps, address, [], actor)
@@ -87,56 +105,107 @@ export function executeErasure(
   );
 }
 
+/** Resumes interrupted erasures on behalf of the operator who started them. */
+export async function resumeErasures(deps: ErasurePorts, isLeader: () => Promise<boolean>): Promise<void> {
+  for (const { address, actor, reason, inProgress } of deps.models.erasures.all()) {
+    if (!inProgress || isErasing(deps.models) || deps.nowMs() - inProgress.at < RESUME_AFTER_MS) continue;
+    if (!(await deps.ledger.status()).writable || !(await isLeader())) return;
+    const meta = { actor, reason, requestId: randomUUID(), atMs: deps.nowMs() };
+    if ((await runErasure(deps, address, null, meta)) === 'mail-keeps-arriving')
+      throw new Error('new mail keeps creating keys or passwords for an address that is being erased');
+  }
+}
+
 async function eraseInRounds(
-  deps: EraseDeps,
+  deps: ErasurePorts,
   address: string,
   extraRetained: readonly RemainingData[] | null,
-  actor: Actor,
-): Promise<void> {
+  actor: CommandMeta,
+): Promise<ErasureOutcome> {
   for (let round = 0; round < ROUNDS_MAX; round++) {
-    await awaitReadModels(deps);
+    await deps.awaitReadModels();
     const mayBegin = round === 0 && extraRetained !== null;
-    const last = deps.models.erasures.findLatest(address);
     // Another gateway has finished the erasure, so any data found now is newer.
-    if (!mayBegin && !(last?.inProgress && last.address === address)) return;
-    const data = await findPersonalData(deps, address);
-    const { erasable } = data;
-    const identity = await identifySubject(deps, address, data);
-    const roundActor = { ...actor, requestId: `${actor.requestId}|${round}`, atMs: deps.nowMs() };
-    const findings = {
-      address,
-      goes: erasable,
-      remains: [...data.remains, ...(extraRetained ?? [])],
-      at: roundActor.atMs,
-    };
-    const begin = {
-      type: 'BeginErasure',
-      ...findings,
-      pseudonym: choosePseudonym(deps.models, identity),
-    } as const;
-    const recorded = await perform(deps, erasureDecider, erasureStream(address), begin, roundActor);
-    if (!recorded?.pseudonym) return;
-    if (round > 0 && countErasable(erasable).length === 0) {
-      const ports = { ...deps, node: deps.settings.node };
-      for (const [password, sender] of (recorded.goes['pdf-password'] ?? []).map(splitId))
-        await closePdfMailbox(ports, { sender, recipient: address }, Number(password));
-      await flushPendingDisclosures(deps);
-      const redaction = await planRedaction(deps, identity, recorded.pseudonym, data);
-      // Searching a large log takes long enough for a message to bring a new key or password.
-      await awaitReadModels(deps);
-      if (countErasable((await findPersonalData(deps, address)).erasable).length > 0) continue;
-      if (!(await applyRedaction(deps, redaction, roundActor))) continue;
-      return finishErasure(deps, recorded.pseudonym.pseudonym, redaction.remains, roundActor);
+    if (!mayBegin && !isInProgress(deps.models, address)) return 'done';
+    const findings = await recordFindings(deps, address, extraRetained ?? [], metaForStep(actor, round));
+    if (findings === null) return 'done';
+    if (round === 0 || countErasable(findings.data.erasable).length > 0) {
+      await eraseItems(deps, address, findings);
+      await sleep(ROUND_DELAY_MS);
+      continue;
     }
-    // Take data keys from the recorded list: once an imported key is out of use, nothing else names its data key.
-    const toErase = { ...erasable, 'data-key': recorded.goes['data-key'] ?? [] };
-    const stepsByKind = createSteps(deps, address, recorded.goes);
-    for (const kind of ERASED_KINDS)
-      for (const id of toErase[kind] ?? [])
-        await stepsByKind[kind](id, metaForStep(roundActor, `${kind}|${id}`));
-    await sleep(ROUND_DELAY_MS);
+    const remains = await redactLog(deps, address, findings);
+    if (remains !== null) return finishErasure(deps, findings.pseudonym.pseudonym, remains, findings.actor);
   }
-  throw new AdminRefusal('conflict', 'erasure.mailKeepsArriving');
+  return 'mail-keeps-arriving';
+}
+
+function isInProgress({ erasures }: ReadModels, address: string): boolean {
+  const last = erasures.findLatest(address);
+  return Boolean(last?.inProgress) && last?.address === address;
+}
+
+/** What one round has found and recorded. */
+interface RoundFindings {
+  readonly data: PersonalData;
+  readonly identity: SubjectIdentity;
+  /** The items of this round and of all earlier ones. */
+  readonly recorded: Erasable;
+  readonly pseudonym: Pseudonym;
+  /** With the round's own request ID and time. */
+  readonly actor: CommandMeta;
+}
+
+/** Returns null if no erasure is in progress afterwards. */
+async function recordFindings(
+  deps: ErasurePorts,
+  address: string,
+  extraRetained: readonly RemainingData[],
+  roundMeta: CommandMeta,
+): Promise<RoundFindings | null> {
+  const data = await findPersonalData(deps, address);
+  const identity = await identifySubject(deps, address, data);
+  const actor = { ...roundMeta, atMs: deps.nowMs() };
+  const begin: ErasureCommand = {
+    type: 'BeginErasure',
+    address,
+    goes: data.erasable,
+    remains: [...data.remains, ...extraRetained],
+    at: actor.atMs,
+    pseudonym: choosePseudonym(deps.models, identity),
+  };
+  const state = await deps.record(erasureStream(address), begin, actor);
+  if (!state?.pseudonym) return null;
+  return { data, identity, recorded: state.goes, pseudonym: state.pseudonym, actor };
+}
+
+async function eraseItems(
+  deps: ErasurePorts,
+  address: string,
+  { data, recorded, actor }: RoundFindings,
+): Promise<void> {
+  // Take data keys from the recorded list: once an imported key is out of use, nothing else names its data key.
+  const toErase = { ...data.erasable, 'data-key': recorded['data-key'] ?? [] };
+  const stepsByKind = createSteps(deps, address, recorded);
+  for (const kind of ERASED_KINDS)
+    for (const id of toErase[kind] ?? []) await stepsByKind[kind](id, metaForStep(actor, `${kind}|${id}`));
+}
+
+/** Returns the data that the log must retain, or null if something has changed and another round is needed. */
+async function redactLog(
+  deps: ErasurePorts,
+  address: string,
+  { data, identity, recorded, pseudonym, actor }: RoundFindings,
+): Promise<readonly RemainingData[] | null> {
+  const ports = { ...deps, node: deps.settings.node };
+  for (const [password, sender] of (recorded['pdf-password'] ?? []).map(splitId))
+    await closePdfMailbox(ports, { sender, recipient: address }, Number(password));
+  await deps.flushDisclosures();
+  const redaction = await planRedaction(deps, identity, pseudonym, data);
+  // Searching a large log takes long enough for a message to bring a new key or password.
+  await deps.awaitReadModels();
+  if (countErasable((await findPersonalData(deps, address)).erasable).length > 0) return null;
+  return (await applyRedaction(deps, redaction, actor)) ? redaction.remains : null;
 }
 
 export function choosePseudonym({ erasures, users }: ReadModels, { address, aliases }: Identity): Pseudonym {
@@ -151,14 +220,14 @@ export function choosePseudonym({ erasures, users }: ReadModels, { address, alia
 
 /** The steps after the redaction, which need only the pseudonym. */
 async function finishErasure(
-  deps: EraseDeps,
+  deps: ErasurePorts,
   pseudonym: string,
   remains: readonly RemainingData[],
-  actor: Actor,
-): Promise<void> {
-  await awaitReadModels(deps);
+  actor: CommandMeta,
+): Promise<'done'> {
+  await deps.awaitReadModels();
   const record = deps.models.erasures.findLatest(pseudonym);
-  if (!record?.inProgress) return;
+  if (!record?.inProgress) return 'done';
   await deps.eraseLocally(pseudonym);
   await deps.ledger.purge();
   // No later erasure can redact the statement, so it must not name anybody else either.
@@ -169,20 +238,21 @@ async function finishErasure(
     anonymise,
   );
   const meta = { ...metaForStep(actor, 'end'), reason: anonymise(record.reason), atMs: deps.nowMs() };
-  await perform(deps, erasureDecider, erasureStream(pseudonym), { type: 'EndErasure', statement }, meta);
+  await deps.record(erasureStream(pseudonym), { type: 'EndErasure', statement, at: meta.atMs }, meta);
+  return 'done';
 }
 
-type Step = (id: string, actor: Actor) => Promise<unknown>;
+type Step = (id: string, actor: CommandMeta) => Promise<unknown>;
 
 /** A refusal means that the item has changed in the meantime. The next round finds what is left of it. */
-function createSteps(deps: EraseDeps, address: string, recorded: Erasable): Record<ErasedKind, Step> {
+function createSteps(deps: ErasurePorts, address: string, recorded: Erasable): Record<ErasedKind, Step> {
   const { ledger, models, keys } = deps;
   const at = deps.nowMs();
   const run = <C, E extends { readonly type: string }, S, R extends string>(
     decider: Decider<C, E, S, R>,
     stream: string,
     command: NoInfer<C>,
-    actor: Actor,
+    actor: CommandMeta,
   ) => execute(ledger, decider, stream, command, actor);
   const eraseCertificate: Step = (id, actor) =>
     run(certificateDecider, certificateStream(id), { type: 'EraseCertificate', at }, actor);

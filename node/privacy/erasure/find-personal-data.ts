@@ -10,13 +10,13 @@ import { clientCertificatesStream } from '#domain/users/client-certificates.ts';
 import type { Erasable, ErasedKind, RemainingData, RemainingKind } from '#domain/users/erasure/erasure.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import { userListStream } from '#domain/users/user-list.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { QueryGateways } from '#node/history/traces/queries/cluster-traces.ts';
 import { findOwnKey } from '#node/pki/ca/certified-keys.ts';
 import type { OrderedCertificate } from '#projections/external-issuing.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import type { LogPorts } from './log-ports.ts';
 
 /**
  * The keys and certificates that are erased with an address, and counts of those that must stay.
@@ -116,7 +116,7 @@ const listOtherAssignments = ({ keyAssignments }: ReadModels, key: string, addre
     .listTargets(key)
     .flatMap((target) => (addressKey(target) === address ? [] : [`${key} ${target}`]));
 
-export interface PersonalDataDeps extends ServiceDeps {
+export interface PersonalDataDeps extends LogPorts {
   readonly cluster: Pick<ClusterClient, 'view'>;
   readonly queryGateways: QueryGateways;
 }
@@ -224,7 +224,7 @@ function findErasable(
 
 /** A subject that seals something is included even if this gateway's vault does not have it yet. */
 async function listDataKeySubjects(
-  { ledger }: ServiceDeps,
+  { ledger }: LogPorts,
   address: string,
   { privateKeys }: PersonalKeys,
   isExternalUser: boolean,

@@ -12,9 +12,9 @@ import { isPseudonym } from '#domain/users/erasure/pseudonym.ts';
 import { entryKey, type ListEntry, type PackedEntries, unpackEntries } from '#domain/users/list-entry.ts';
 import { userStream } from '#domain/users/user.ts';
 import { userListStream } from '#domain/users/user-list.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { hasOwnData, type PersonalData } from './find-personal-data.ts';
+import type { LogPorts } from './log-ports.ts';
 
 const NAME_ATTRIBUTE =
   /^(?:cn|sn|(?:display|full|given|first|last|sur|vor|nach|anzeige)?name|(?:voor|achter)?naam)$/i;
@@ -29,7 +29,7 @@ export interface SubjectIdentity extends Identity {
 
 /** `address` must be an `addressKey`. */
 export async function identifySubject(
-  deps: ServiceDeps,
+  deps: LogPorts,
   address: string,
   data: PersonalData,
 ): Promise<SubjectIdentity> {
@@ -94,17 +94,14 @@ const commonName = (distinguishedName: string): string | null =>
     .exec(distinguishedName)?.[1]
     ?.replace(/\\(?:2c|(.))/gi, (_, character = ',') => character) ?? null;
 
-async function readPayloads<Fields>({ ledger }: ServiceDeps, stream: string): Promise<Partial<Fields>[]> {
+async function readPayloads<Fields>({ ledger }: LogPorts, stream: string): Promise<Partial<Fields>[]> {
   return (await ledger.readStream(stream)).map(
     ({ payload }) => parseCanonicalJson(payload) as Partial<Fields>,
   );
 }
 
 /** Every version of the entries with these names, also in lists that have been removed. */
-async function listEntries(
-  { ledger, models }: ServiceDeps,
-  names: ReadonlySet<string>,
-): Promise<ListEntry[]> {
+async function listEntries({ ledger, models }: LogPorts, names: ReadonlySet<string>): Promise<ListEntry[]> {
   const matchingEntries: ListEntry[] = [];
   for (const list of [...models.directory.save().keys()])
     for (const { payload } of await ledger.readStream(userListStream(list))) {
@@ -117,7 +114,7 @@ async function listEntries(
 }
 
 /** From the user's seat, and from the certificates and keys that this or an earlier erasure removes. */
-async function readRecordedNames(deps: ServiceDeps, address: string, data: PersonalData): Promise<string[]> {
+async function readRecordedNames(deps: LogPorts, address: string, data: PersonalData): Promise<string[]> {
   const earlierErasures = await readPayloads<{ goes: Erasable }>(deps, erasureStream(address));
   const streams = [data.erasable, ...earlierErasures.map(({ goes = {} }) => goes)].flatMap((goes) => [
     ...[...(goes.certificate ?? []), ...(goes['own-certificate'] ?? [])].map(certificateStream),

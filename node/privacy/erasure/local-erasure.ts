@@ -5,23 +5,21 @@
  */
 
 import { hash } from 'node:crypto';
-import { join } from 'node:path';
 import { z } from 'zod';
 import type { Lock } from '#domain/kernel/lock.ts';
 import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { ErasedAddress } from '#domain/users/erasure/pseudonym.ts';
-import { createRecordScrubber } from '#domain/users/erasure/scrub-record.ts';
-import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
-import { deleteImportsWithErasedData } from '#node/admin/features/pki/imports/import-journal.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { createRecordScrubber, type RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { RecordReader } from '#node/history/decisions/record-reader.ts';
 import type { LocalTraces } from '#node/history/traces/queries/local-traces.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
 import { readJsonFile } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { listRecordFiles } from '#node/storage/decisions/record-file.ts';
 import { listCopyLayouts, listDecisionFolders } from '#node/storage/history/copy-layout.ts';
 import { scrubQueueJournal } from '#node/storage/queue/scrub-journal.ts';
 import { scrubJournals } from '#node/storage/trace/scrub-journals.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 
 const progressSchema = z.object({
   /** The pseudonyms of the erasures that have been applied. */
@@ -34,10 +32,18 @@ const progressSchema = z.object({
 
 const SAVE_EVERY_MS = HOUR_MS;
 
-interface LocalErasureDeps extends Pick<ServiceDeps, 'layout' | 'models'> {
+export interface ScrubbableStore {
+  scrub(scrubber: RecordScrubber): void;
+}
+
+interface LocalErasureDeps {
+  readonly layout: Layout;
+  readonly models: Pick<ReadModels, 'erasures'>;
   readonly traces: Pick<LocalTraces, 'scrub'>;
   readonly reader: Pick<RecordReader, 'run'>;
-  readonly alertMonitor: Pick<AlertMonitor, 'scrub'>;
+  readonly alertMonitor: ScrubbableStore;
+  /** The journals of interrupted imports. */
+  readonly imports: ScrubbableStore;
   /** Shared with retention, which edits the same files. */
   readonly removalLock: Lock;
 }
@@ -57,6 +63,7 @@ export function createLocalErasure({
   traces,
   reader,
   alertMonitor,
+  imports,
   removalLock,
 }: LocalErasureDeps): LocalErasure {
   const path = layout.erasureProgress;
@@ -120,7 +127,7 @@ export function createLocalErasure({
         if (file.startMs <= untilMs + MINUTE_MS) await reader.run('erase', { file, erased: unapplied });
       await scrubQueueJournal(layout, scrub);
       alertMonitor.scrub(scrub);
-      deleteImportsWithErasedData(join(layout.web, 'imports'), scrub);
+      imports.scrub(scrub);
     }
     progress = { done: [...progress.done, ...unapplied.map((erased) => erased.pseudonym)], offsets };
     if (unapplied.length > 0 || !isMarked || performance.now() - savedAtMs >= SAVE_EVERY_MS) save(progress);

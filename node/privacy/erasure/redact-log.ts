@@ -21,12 +21,12 @@ import {
   redactRecord,
   streamCategory,
 } from '#domain/users/erasure/redact-record.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { CommandMeta } from '#node/storage/ledger/execute.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { hasOwnData, type PersonalData } from './find-personal-data.ts';
 import type { SubjectIdentity } from './identify.ts';
+import type { LogPorts } from './log-ports.ts';
 import { settingStillMentions, settingsFileMentions } from './setting-mentions.ts';
 
 const PAGE_EVENTS = 500;
@@ -81,7 +81,7 @@ interface SearchContext {
 
 /** Changes nothing. */
 export async function planRedaction(
-  deps: ServiceDeps,
+  deps: LogPorts,
   identity: SubjectIdentity,
   pseudonym: Pseudonym,
   data: PersonalData,
@@ -178,7 +178,7 @@ async function findOversizedStream(changes: readonly Change[]): Promise<Redactio
   return null;
 }
 
-export async function* readAllEvents({ ledger }: ServiceDeps): AsyncGenerator<StoredEvent> {
+export async function* readAllEvents({ ledger }: LogPorts): AsyncGenerator<StoredEvent> {
   for (let from = 1n; ; ) {
     const events = await ledger.read(from, PAGE_EVENTS);
     let yieldAtMs = performance.now() + TIME_SLICE_MS;
@@ -285,9 +285,9 @@ function staysInUse(category: string, id: string, { models, data, subject }: Sea
 
 /** Returns false if the log has changed since it was searched. Resolves when the read models have been rebuilt. */
 export async function applyRedaction(
-  deps: ServiceDeps,
+  deps: LogPorts,
   { changes, subject }: Redaction,
-  actor: Actor,
+  actor: CommandMeta,
 ): Promise<boolean> {
   const { ledger, feed } = deps;
   try {
@@ -340,7 +340,7 @@ function splitIntoCalls(changes: readonly Change[]): Change[][] {
  * the name of its mailbox, or the recipient's own erasure could not delete the messages there.
  */
 async function withMovedPassword(
-  { keys }: ServiceDeps,
+  { keys }: LogPorts,
   { event, content }: Change,
   subject: DataSubject,
 ): Promise<RedactedContent> {

@@ -6,10 +6,10 @@ import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { DataSubject } from '#domain/users/erasure/data-subject.ts';
 import { someString } from '#domain/users/erasure/mentions.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readConfigText } from '#node/platform/config/read-config-text.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { ReadModels } from '#projections/read-models.ts';
+import type { LogPorts } from './log-ports.ts';
 
 /** An edit is neither in the event log nor in the running settings until a restart. */
 export function settingsFileMentions(settings: Settings, subject: DataSubject): boolean {
@@ -25,7 +25,7 @@ export function settingsFileMentions(settings: Settings, subject: DataSubject): 
 
 /** Returns true when in doubt, so that the stream is left unchanged. */
 export async function settingStillMentions(
-  { ledger, settings }: Pick<ServiceDeps, 'ledger' | 'settings'>,
+  { ledger, settings }: Pick<LogPorts, 'ledger' | 'settings'>,
   stream: string,
   subject: DataSubject,
 ): Promise<boolean> {

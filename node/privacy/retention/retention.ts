@@ -6,26 +6,35 @@
 import { join } from 'node:path';
 import type { Lock } from '#domain/kernel/lock.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
-import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
-import type { ReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
-import { expireImports } from '#node/admin/features/pki/imports/import-journal.ts';
-import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { listLocalMessages } from '#node/cluster/shadow/owner/local-messages.ts';
-import type { LocalTraces } from '#node/history/traces/queries/local-traces.ts';
 import type { ClockMonitor } from '#node/platform/clock/clock-watch.ts';
 import { createRetentionClock } from '#node/platform/clock/retention-clock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { expireRecords } from '#node/storage/decisions/record-writer.ts';
 import { listDecisionFolders } from '#node/storage/history/copy-layout.ts';
 import { expireQueueJournal } from '#node/storage/queue/scrub-journal.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 
-interface RetentionDeps extends Pick<ServiceDeps, 'layout' | 'settings' | 'nowMs'> {
+export interface ExpiringStore {
+  expire(expiry: TraceExpiry): void | Promise<void>;
+}
+
+export type RetentionStatus =
+  | { readonly kind: 'working' }
+  /** The clock has jumped, so nothing is deleted for a while. */
+  | { readonly kind: 'paused'; readonly untilMs: number }
+  | { readonly kind: 'failed'; readonly reason: string };
+
+interface RetentionDeps extends Pick<ProcessContext, 'layout' | 'settings'> {
+  readonly nowMs: () => number;
   readonly clock: Pick<ClockMonitor, 'uncertainty'>;
-  readonly traces: Pick<LocalTraces, 'expire'>;
-  readonly tally: Pick<ReportTally, 'expire'>;
-  readonly alertMonitor: Pick<AlertMonitor, 'expire'>;
+  readonly traces: ExpiringStore;
+  /** The counts for reports. */
+  readonly tally: ExpiringStore;
+  readonly alertMonitor: ExpiringStore;
+  /** The journals of interrupted imports. */
+  readonly imports: ExpiringStore;
   /** Shared with erasures, which edit the same files. */
   readonly removalLock: Lock;
 }
@@ -35,11 +44,11 @@ export interface Retention {
   poll(signal: AbortSignal): Promise<void>;
   /** The limits of the latest pass; 0 before the first. Copies from other gateways must not bring back older records. */
   expiredBeforeMs(): { readonly traces: number; readonly decisions: number };
-  alerts(): Alert[];
+  status(): RetentionStatus;
 }
 
 export function createRetention(deps: RetentionDeps): Retention {
-  const { layout, settings, traces, tally, alertMonitor } = deps;
+  const { layout, settings, traces, tally, alertMonitor, imports } = deps;
   const clock = createRetentionClock(join(layout.web, 'retention-clock.json'));
   let lastPassMs = Number.NEGATIVE_INFINITY;
   let problem: string | null = null;
@@ -57,7 +66,7 @@ export function createRetention(deps: RetentionDeps): Retention {
     expiredBeforeMs = { traces: expiry.beforeMs, decisions };
     const steps = [
       ...listDecisionFolders(layout).map((folder) => () => expireRecords(folder, decisions)),
-      () => expireImports(join(layout.web, 'imports'), nowMs),
+      () => imports.expire(expiry),
       () => alertMonitor.expire(expiry),
       () => expireQueueJournal(layout, expiry.beforeMs),
       () => tally.expire(expiry), // Before the journals, because it first counts their new lines.
@@ -90,13 +99,10 @@ export function createRetention(deps: RetentionDeps): Retention {
       }
     },
     expiredBeforeMs: () => expiredBeforeMs,
-    alerts() {
+    status() {
       const untilMs = clock.pausedUntilMs();
-      if (untilMs !== null)
-        return [
-          createAlert('amber', 'retention-paused', { day: new Date(untilMs).toISOString().slice(0, 10) }),
-        ];
-      return problem === null ? [] : [createAlert('amber', 'retention-failed', { reason: problem })];
+      if (untilMs !== null) return { kind: 'paused', untilMs };
+      return problem === null ? { kind: 'working' } : { kind: 'failed', reason: problem };
     },
   };
 }

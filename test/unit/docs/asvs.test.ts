@@ -86,7 +86,10 @@ describe('the sources', () => {
   });
 
   it('put no value into the text of a log message, or into the name of a download', () => {
-    assert.deepEqual(having('node/admin/**/*.ts', /\blog\.\w+\([^;]*`[^`;]*\$\{[^`;]*`,?\s*\);/), []);
+    assert.deepEqual(
+      having('node/{admin,history,privacy}/**/*.ts', /\blog\.\w+\([^;]*`[^`;]*\$\{[^`;]*`,?\s*\);/),
+      [],
+    );
     assert.deepEqual(having('node/admin/**/*.ts', /'content-disposition'(?!, `[^$]*\$\{day\}[^$]*`)/), []);
   });
 

@@ -25,15 +25,13 @@ import type { CertificatesService } from '#node/admin/features/pki/certificates/
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import type { ErasureService } from '#node/admin/features/users/erasure/erasure-service.ts';
-import {
-  erasureService,
-  findErasedPlaceholder,
-  resumeErasures,
-} from '#node/admin/features/users/erasure/erasure-service.ts';
+import { erasureService, findErasedPlaceholder } from '#node/admin/features/users/erasure/erasure-service.ts';
+import { toErasurePorts } from '#node/admin/features/users/erasure/execute-erasure.ts';
 import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
+import { resumeErasures } from '#node/privacy/erasure/erase.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { toNewEvent } from '#node/storage/ledger/execute.ts';
 import { gnupgPartner } from '#test/support/gateway/gnupg-partner.ts';
@@ -290,11 +288,11 @@ describe('an erasure', () => {
     const request = { address: ida, confirm: ida, despiteWaiting: false };
     await assert.rejects(broken.erase(request, stage.by('anna', 'case 9')), { code: 'unavailable' });
     await assert.rejects(erasure.proof({ address: ida, position: null }), { code: 'unknown' });
-    await resumeErasures(parts, async () => true);
+    await resumeErasures(toErasurePorts(parts), async () => true);
     assert.equal((await imported()).length, 1, 'whoever began it may still be at work');
 
     stage.advance(61_000);
-    await resumeErasures(parts, async () => true);
+    await resumeErasures(toErasurePorts(parts), async () => true);
     assert.deepEqual(await imported(), []);
     const proof = await erasure.proof({ address: ida, position: null });
     assert.match(proof, /operator\/anna[\s\S]*case 9[\s\S]*private keys: 1[\s\S]*may have copies elsewhere/);
@@ -367,7 +365,7 @@ describe('an erasure', () => {
     await assert.rejects(broken.erase({ address, confirm: address, despiteWaiting: false }, stage.by('cli')));
     await assert.rejects(erasure.proof({ address, position: null }), { code: 'unknown' });
     stage.advance(61_000);
-    await resumeErasures(parts, async () => true);
+    await resumeErasures(toErasurePorts(parts), async () => true);
     assert.match(
       await erasure.proof({ address, position: null }),
       /Address: uma@[\s\S]*other certificates: 1/,

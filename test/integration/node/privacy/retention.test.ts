@@ -25,6 +25,8 @@ import { restoreBackup } from '#node/admin/backup/restore-backup.ts';
 import { writeBackup } from '#node/admin/backup/write-backup.ts';
 import { createAlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
 import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
+import { retentionAlerts } from '#node/admin/features/monitoring/status/history-alerts.ts';
+import { importJournals } from '#node/admin/features/pki/imports/import-journal.ts';
 import { createAlert } from '#node/admin/server/api/alert-source.ts';
 import { spoolIdFromTimeKey } from '#node/history/traces/model/build-trace.ts';
 import { openLocalTraces } from '#node/history/traces/queries/local-traces.ts';
@@ -111,12 +113,13 @@ async function openGateway(folders = layout) {
         traces,
         tally,
         alertMonitor,
+        imports: importJournals(folders),
         removalLock: new Lock(),
       });
       await retention
         .poll(new AbortController().signal)
         .catch((error: Error) => assert.match(error.message, /free space/));
-      return retention.alerts().map(({ code }) => code);
+      return retentionAlerts(retention.status()).map(({ code }) => code);
     },
     async found(search = ''): Promise<string[]> {
       const { sources } = await traces.handleQuery({

@@ -14,9 +14,9 @@ import {
 } from '#node/admin/features/pki/key-availability/key-availability.ts';
 import { findKeyLoss, type KeyLoss } from '#node/admin/features/pki/key-availability/key-risks.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { listKeyHoldingGateways } from '#node/admin/server/api/key-holding-gateways.ts';
 import { awaitReadModels, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { listKeyHoldingGateways } from '#node/cluster/requests/other-gateways.ts';
 import { readKeyStoragePolicy } from '#node/pki/ca/generate-key.ts';
 import type { HsmKeyUsage } from '#node/pki/keys/port.ts';
 import { ownerName } from '#projections/own-keys.ts';

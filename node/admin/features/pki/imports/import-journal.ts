@@ -13,6 +13,7 @@ import { z } from 'zod';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
+import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { JobEntry, UnfinishedImport } from './imports-types.ts';
 
@@ -104,13 +105,13 @@ export function listInterruptedImports(folder: string, nowMs: number): Interrupt
 }
 
 /** Deletes the reports of abandoned imports. */
-export function expireImports(folder: string, nowMs: number): void {
+function expireImports(folder: string, nowMs: number): void {
   for (const path of listJournals(folder).map((name) => join(folder, name)))
     if ((readJournal(path)?.header.startedAtMs ?? 0) < nowMs - RETENTION_MS) rmSync(path, { force: true });
 }
 
 /** Deletes the reports that name an erased address. Their imports start from the beginning if they are repeated. */
-export function deleteImportsWithErasedData(folder: string, scrub: RecordScrubber): void {
+function deleteImportsWithErasedData(folder: string, scrub: RecordScrubber): void {
   for (const path of listJournals(folder).map((name) => join(folder, name))) {
     const journal = readJournal(path);
     if (journal && scrub(JSON.stringify(journal), journal.header.startedAtMs) !== null)
@@ -132,4 +133,13 @@ function readJournal(path: string) {
   const [first, ...rest] = readFileSync(path, 'utf8').split('\n').map(parseJsonOrNull);
   const header = headerSchema.safeParse(first).data;
   return header ? { header, files: rest.flatMap((line) => fileSchema.safeParse(line).data ?? []) } : null;
+}
+
+/** The journals as retention and erasure see them. */
+export function importJournals({ web }: Pick<Layout, 'web'>) {
+  const folder = join(web, 'imports');
+  return {
+    expire: ({ nowMs }: { readonly nowMs: number }): void => expireImports(folder, nowMs),
+    scrub: (scrubber: RecordScrubber): void => deleteImportsWithErasedData(folder, scrubber),
+  };
 }

@@ -12,9 +12,9 @@ import {
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import { listKeyHoldingGateways } from '#node/admin/server/api/key-holding-gateways.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import { listKeyHoldingGateways } from '#node/cluster/requests/other-gateways.ts';
 import { keyFingerprint } from '#node/pki/hsm/key-fingerprint.ts';
 
 export interface MasterKeyStatus {

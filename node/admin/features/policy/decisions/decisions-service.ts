@@ -169,6 +169,9 @@ const byImportance = (a: ComparedGroup, b: ComparedGroup): number =>
 const FIND_TIMEOUT_MS = 10_000; // Only a few files are opened.
 const COMPARE_TIMEOUT_MS = 60_000;
 
+export const unreadableRecordsError = (detail: string): AdminRefusal =>
+  new AdminRefusal('unavailable', 'policy.recordsUnreadable', { detail });
+
 interface DecisionsDeps extends Pick<ServiceDeps, 'ledger' | 'models' | 'settings'> {
   readonly queryGateways: QueryGateways;
   readonly traces: Pick<ClusterTraces, 'get'>;

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { divergenceDecider, divergenceId, divergenceStream } from '#domain/cluster/divergence.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import type { EraseDeps } from '#node/admin/features/users/erasure/execute-erasure.ts';
 import {
   type Actor,
   AdminRefusal,
@@ -15,7 +16,6 @@ import { perform, throwRefusal, toRefusal } from '#node/admin/server/api/service
 import type { PeerProxyClient } from '#node/cluster/peer/peer-proxy-client.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/cluster/requests/gateway-requests.ts';
 import type { OtherGateways } from '#node/cluster/requests/other-gateways.ts';
-import type { EraseDeps } from '#node/privacy/erasure/erase.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type {
   DivergedEventRow,

@@ -10,6 +10,7 @@ import { memoised } from '#domain/kernel/memoised.ts';
 import { erasureStream } from '#domain/users/erasure/erasure.ts';
 import { derivePseudonym } from '#domain/users/erasure/pseudonym.ts';
 import { streamDisplayName, toAuditRow } from '#node/admin/features/audit/log/audit-service.ts';
+import type { EraseDeps } from '#node/admin/features/users/erasure/execute-erasure.ts';
 import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
@@ -18,7 +19,6 @@ import {
   perform,
   type ServiceDeps,
 } from '#node/admin/server/api/service-deps.ts';
-import type { EraseDeps } from '#node/privacy/erasure/erase.ts';
 import {
   type DivergedEvent,
   deleteDivergedEvents,

@@ -6,12 +6,12 @@ import type { NewEvent } from '#consensus/event-log.ts';
 import { formatMergedReason } from '#domain/cluster/divergence.ts';
 import { canonicalJson, fromBase64Url, parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import type { RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
+import type { EraseDeps } from '#node/admin/features/users/erasure/execute-erasure.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { createMergeLog, mergeChange } from '#node/mail/offline/merge-journal.ts';
 import type { Change, MergeLog, MergeRule } from '#node/mail/offline/merge-rule.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { clusterKeyName } from '#node/pki/keys/process/cluster-key.ts';
-import type { EraseDeps } from '#node/privacy/erasure/erase.ts';
 import {
   DATA_KEY_PREFIX,
   type DivergedEvent,

@@ -1,9 +1,8 @@
 /**
- * Erasure in the admin server: its preconditions, its proof, and resuming an interrupted one. `goes` lists the items to
- * erase, `remains` the data that must be retained, and `follows` the consequences.
+ * Erasure in the admin server: its preview, its preconditions and its proof. `goes` lists the items to erase,
+ * `remains` the data that must be retained, and `follows` the consequences.
  */
 
-import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { parseDomainKeysAddress } from '#domain/users/domain-keys.ts';
 import type { Identity } from '#domain/users/erasure/data-subject.ts';
@@ -25,11 +24,12 @@ import { parseAddressInput } from '#node/admin/features/users/users/parse-addres
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { checkLogFormatFor } from '#node/admin/server/api/downgrade-guard.ts';
 import { awaitReadModels, throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import { choosePseudonym, type EraseDeps, executeErasure, isErasing } from '#node/privacy/erasure/erase.ts';
+import { choosePseudonym } from '#node/privacy/erasure/erase.ts';
 import { findPersonalData } from '#node/privacy/erasure/find-personal-data.ts';
 import { identifySubject } from '#node/privacy/erasure/identify.ts';
 import { planRedaction } from '#node/privacy/erasure/redact-log.ts';
 import type { ErasureRecord } from '#projections/erasures.ts';
+import { type EraseDeps, executeErasure } from './execute-erasure.ts';
 
 export interface ErasurePreview {
   /** Canonical, in lower case. */
@@ -67,8 +67,6 @@ export interface ErasureRow {
   readonly actor: string;
   readonly reason: string;
 }
-
-const RESUME_AFTER_MS = 60_000; // Until then, the gateway that started it is assumed to be working on it.
 
 interface ErasureDeps extends EraseDeps {
   readonly queue: Pick<QueueService, 'listQuarantinedEverywhere' | 'listQueuedEverywhere'>;
@@ -243,15 +241,6 @@ function requireNoPendingMail({ mails: messageCount, silent }: ErasurePreview['w
   if (messageCount > 0) throw new AdminRefusal('not-allowed', 'erasure.mailPending', { count: messageCount });
   if (silent.length > 0)
     throw new AdminRefusal('not-allowed', 'erasure.mailMayBePending', { gateways: silent });
-}
-
-/** Resumes interrupted erasures on behalf of the operator who started them. */
-export async function resumeErasures(deps: EraseDeps, isLeader: () => Promise<boolean>): Promise<void> {
-  for (const { address, actor, reason, inProgress } of deps.models.erasures.all()) {
-    if (!inProgress || isErasing(deps.models) || deps.nowMs() - inProgress.at < RESUME_AFTER_MS) continue;
-    if (!(await deps.ledger.status()).writable || !(await isLeader())) return;
-    await executeErasure(deps, address, null, { actor, reason, requestId: randomUUID(), atMs: deps.nowMs() });
-  }
 }
 
 /**

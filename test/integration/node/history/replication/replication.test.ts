@@ -1,4 +1,5 @@
 /** History replication between admin servers in one process, with real stores and without a network. */
+
 import assert from 'node:assert/strict';
 import {
   appendFileSync,
@@ -18,6 +19,8 @@ import { addressDigest, type ErasedAddress } from '#domain/users/erasure/pseudon
 import { buildProtectionSummary } from '#node/admin/features/monitoring/reports/cluster-reports.ts';
 import { createLocalReports, reportHandlers } from '#node/admin/features/monitoring/reports/local-reports.ts';
 import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
+import { replicationAlerts } from '#node/admin/features/monitoring/status/history-alerts.ts';
+import { importJournals } from '#node/admin/features/pki/imports/import-journal.ts';
 import { loadClusterHits } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { createPeerRequestDispatcher } from '#node/cluster/requests/gateway-requests.ts';
 import { recordJobs } from '#node/history/decisions/record-jobs.ts';
@@ -127,6 +130,7 @@ async function start(node: string, { site = '', folder = node } = {}) {
     tally,
     removalLock: new Lock(),
     alertMonitor: { scrub() {}, expire() {} },
+    imports: importJournals(layout),
   };
   const reader = { run: (_: string, request: never) => recordJobs(layout).erase(request) };
   const erasure = createLocalErasure({ ...removal, reader } as never);
@@ -171,7 +175,7 @@ async function start(node: string, { site = '', folder = node } = {}) {
     history,
     isRestartRequested: () => isRestartRequested,
     erase: erasure.erase,
-    alerts: replication.alerts,
+    alerts: () => replicationAlerts(replication.listOverdue()),
     serve: createPeerRequestDispatcher([...replication.peerHandlers, ...reportHandlers(localReports)]),
     async poll(): Promise<void> {
       await replication.job.run(signal);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
 import { currentPassword, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import { pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
+import { executeErasure } from '#node/admin/features/users/erasure/execute-erasure.ts';
 import { logIn } from '#node/partners/pdf-passwords/pair-login.ts';
 import {
   ensurePassword,
@@ -12,7 +13,6 @@ import {
 } from '#node/partners/pdf-passwords/pair-passwords.ts';
 import { createKeyProvisioner } from '#node/pki/keyring/provision-keys.ts';
 import { ensureSigningKeys } from '#node/pki/keyring/signing-keys.ts';
-import { executeErasure } from '#node/privacy/erasure/erase.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { CutPair } from '#test/support/node/mail/offline/cut-pair.ts';
 

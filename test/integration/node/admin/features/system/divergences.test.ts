@@ -30,6 +30,7 @@ import { toOwnKeyRow } from '#node/admin/features/pki/certificates/certificate-r
 import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-openpgp.ts';
 import { divergencesService } from '#node/admin/features/system/divergences/divergences-service.ts';
 import { createDivergenceCleaner } from '#node/admin/features/system/divergences/local-divergences.ts';
+import { executeErasure } from '#node/admin/features/users/erasure/execute-erasure.ts';
 import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
 import {
   listDivergedLogs,
@@ -45,7 +46,6 @@ import { findEncryptionCertificate } from '#node/pki/keyring/encryption-keys.ts'
 import { findOpenPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
 import { listDecryptionCertificates, listDecryptionOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import { createPdfKeysClient } from '#node/pki/keys/client.ts';
-import { executeErasure } from '#node/privacy/erasure/erase.ts';
 import { toNewEvent } from '#node/storage/ledger/execute.ts';
 import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
 import {
