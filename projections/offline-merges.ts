@@ -1,11 +1,11 @@
 /** The latest merges of offline journals and diverged events that operators or other gateways must act on. */
-import { DIVERGENCE, formatMergedReason, wasMergedFromDivergence } from '#domain/cluster/divergence.ts';
+
+import { DIVERGENCE } from '#domain/cluster/divergence.ts';
+import { formatMergeOrigin, parseMergeOrigin } from '#domain/cluster/merged-reason.ts';
 import {
-  formatOfflineReason,
   type OfflineChangesMerged,
   type OfflineConflict,
   offlineMergeDecider,
-  wasMadeOffline,
 } from '#domain/cluster/offline-changes.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
@@ -45,8 +45,10 @@ interface OfflineMerges {
 }
 
 /** Null unless the event was merged. */
-const findOrigin = (event: RecordedEvent): string | null =>
-  wasMadeOffline(event) || wasMergedFromDivergence(event) ? event.reason.split(': ', 1)[0]! : null;
+function findOrigin({ reason }: RecordedEvent): string | null {
+  const origin = parseMergeOrigin(reason);
+  return origin && formatMergeOrigin(origin);
+}
 
 export class OfflineMergesProjection extends StateProjection<OfflineMerges> {
   protected state: OfflineMerges = { merges: [], removedIds: new Map(), holdChanges: new Map() };
@@ -62,11 +64,11 @@ export class OfflineMergesProjection extends StateProjection<OfflineMerges> {
       );
     if (event.kind === 'OfflineChangesMerged') {
       const { gateway, at, conflicts = [] } = decodeEvent<OfflineChangesMerged>(offlineMergeDecider, event);
-      const origin = formatOfflineReason(gateway, '');
+      const origin = formatMergeOrigin({ kind: 'offline', source: gateway });
       this.#endMerge({ gateway, origin, position: event.position, atMs: at, conflicts });
     } else if (event.kind === 'DivergenceMerged') {
       const id = streamId(event, DIVERGENCE) ?? '';
-      const origin = formatMergedReason(id, '');
+      const origin = formatMergeOrigin({ kind: 'divergence', source: id });
       this.#endMerge({ gateway: id, origin, position: event.position, atMs: event.atMs, conflicts: [] });
     }
   }

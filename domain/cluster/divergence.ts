@@ -14,15 +14,6 @@ export const divergenceStream = (id: string): string => `${DIVERGENCE}/${id}`;
 export const divergenceId = (divergence: { readonly node: string; readonly generation: number }): string =>
   `${divergence.node}-gen${divergence.generation}`;
 
-const MERGED_REASON = 'merged from';
-
-/** The reason of an event that was merged from a divergence. */
-export const formatMergedReason = (id: string, reason: string): string =>
-  `${MERGED_REASON} ${id}${reason === '' ? '' : `: ${reason}`}`;
-
-export const wasMergedFromDivergence = ({ reason }: { readonly reason: string }): boolean =>
-  reason.startsWith(`${MERGED_REASON} `);
-
 export type DivergenceEvent = Timed<
   /** Ends a merge. Its erasures have all been applied. */
   | { type: 'DivergenceMerged'; merged: number; unmerged: number }

@@ -10,15 +10,6 @@ export const OFFLINE_LOG_FORMAT = 4;
 
 export const offlineStream = (gateway: string): string => `offline/${gateway}`;
 
-const OFFLINE_REASON = 'made offline on';
-
-/** The reason of an event that was made offline. */
-export const formatOfflineReason = (gateway: string, reason: string): string =>
-  `${OFFLINE_REASON} ${gateway}${reason === '' ? '' : `: ${reason}`}`;
-
-export const wasMadeOffline = ({ reason }: { readonly reason: string }): boolean =>
-  reason.startsWith(`${OFFLINE_REASON} `);
-
 /** An operator's offline action that contradicts what the rest of the cluster recorded meanwhile. */
 export interface OfflineConflict {
   /**

@@ -1,12 +1,8 @@
 /** Appends the offline journal to the event log. Every step is idempotent, so an interrupted merge is simply repeated. */
 
 import type { StoredEvent } from '#consensus/event-log.ts';
-import {
-  formatOfflineReason,
-  type OfflineConflict,
-  offlineMergeDecider,
-  offlineStream,
-} from '#domain/cluster/offline-changes.ts';
+import { formatOfflineReason } from '#domain/cluster/merged-reason.ts';
+import { type OfflineConflict, offlineMergeDecider, offlineStream } from '#domain/cluster/offline-changes.ts';
 import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type ErasureEvent, erasureDecider, erasureStream } from '#domain/users/erasure/erasure.ts';

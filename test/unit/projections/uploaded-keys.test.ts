@@ -42,3 +42,14 @@ it('forbids unencrypted mail from the organisations whose upload it may have bee
   assert.equal(isKeyKnown, true);
   assert.equal(checkUnattributedUpload(models, 'mia@client.example', 'school'), undefined);
 });
+
+it('reads the account from the reason that 1.0.0 recorded', () => {
+  const uploadedKeys = new UploadedKeysProjection({ listAccounts: () => [] } as never);
+  uploadedKeys.apply({
+    stream,
+    kind: 'PartnerKeyTrusted',
+    actor: 'partner/mia@client.example',
+    reason: 'uploaded in webmail, in the account for town.example',
+  } as RecordedEvent);
+  assert.deepEqual(uploadedKeys.listUploads(stream), [['town.example']]);
+});

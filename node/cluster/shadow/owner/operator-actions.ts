@@ -3,7 +3,7 @@
  * log before they are confirmed, so a gateway that adopts a copy knows them even if the owner failed before notifying
  * the holder.
  */
-import { wasMadeOffline } from '#domain/cluster/offline-changes.ts';
+import { parseMergeOrigin } from '#domain/cluster/merged-reason.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type MessageActed, messageActionsDecider, messageStream } from '#domain/mail/message-actions.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -58,7 +58,7 @@ export async function loadOperatorActions(
   for (const stored of await ledger.readStream(messageStream(spoolId))) {
     if (!RELEVANT_EVENT_TYPES.has(stored.kind)) continue;
     const { node } = stored;
-    const isOffline = wasMadeOffline(stored);
+    const isOffline = parseMergeOrigin(stored.reason)?.kind === 'offline';
     if (isOffline && self !== undefined && node !== self) continue;
     const action = decodeEvent<MessageActed>(messageActionsDecider, stored);
     const { type, part, recipients } = action;

@@ -6,6 +6,7 @@
  * is therefore stored here first, takes effect on this gateway immediately, and is appended to the event log as soon as
  * possible.
  */
+
 import {
   type CredentialsCommand,
   credentialsDecider,
@@ -18,7 +19,7 @@ import {
   sessionDecider,
   sessionStream,
 } from '#domain/admin/operators/session.ts';
-import { formatOfflineReason } from '#domain/cluster/offline-changes.ts';
+import { formatOfflineReason } from '#domain/cluster/merged-reason.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { LocalStore } from './local-store.ts';
 import { type SignInDeps, tryEventLog, tryExecute } from './sign-in-deps.ts';

@@ -1,10 +1,7 @@
 /** Lists and merges the diverged events that this gateway has (docs/development/adr/0043-merging-diverged-events.md). */
-import {
-  divergenceDecider,
-  divergenceId,
-  divergenceStream,
-  formatMergedReason,
-} from '#domain/cluster/divergence.ts';
+
+import { divergenceDecider, divergenceId, divergenceStream } from '#domain/cluster/divergence.ts';
+import { formatMergedReason } from '#domain/cluster/merged-reason.ts';
 import { Lock } from '#domain/kernel/lock.ts';
 import { memoised } from '#domain/kernel/memoised.ts';
 import { erasureStream } from '#domain/users/erasure/erasure.ts';

@@ -2,8 +2,9 @@
  * What the parts of a divergence's merge share. They present diverged events to the merge rules of the offline journal
  * (node/mail/offline/), which decide what the current log allows.
  */
+
 import type { NewEvent } from '#consensus/event-log.ts';
-import { formatMergedReason } from '#domain/cluster/divergence.ts';
+import { formatMergedReason, parseMergeOrigin } from '#domain/cluster/merged-reason.ts';
 import { canonicalJson, fromBase64Url, parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
 import type { RecordedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { EraseDeps } from '#node/admin/features/users/erasure/execute-erasure.ts';
@@ -73,9 +74,10 @@ export function createMergeContext(deps: EraseDeps, divergence: LocalDivergence,
   const log: MergeLog = {
     ...offlineLog,
     concurrentEvents: async (stream) =>
-      (await offlineLog.concurrentEvents(stream)).filter(
-        ({ reason }) => !reason.startsWith(formatReason('')),
-      ),
+      (await offlineLog.concurrentEvents(stream)).filter(({ reason }) => {
+        const origin = parseMergeOrigin(reason);
+        return origin?.kind !== 'divergence' || origin.source !== id;
+      }),
     createMeta: ([first], step) => createMeta(`${first.id}|${step}`),
   };
   const sourcesById = new Map<string, DivergedEvent>();

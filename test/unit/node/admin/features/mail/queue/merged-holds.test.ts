@@ -1,7 +1,9 @@
 /** Which messages a merge puts on hold on the gateway that did not hear of the actions. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { formatOfflineReason, offlineMergeDecider } from '#domain/cluster/offline-changes.ts';
+import { formatOfflineReason } from '#domain/cluster/merged-reason.ts';
+import { offlineMergeDecider } from '#domain/cluster/offline-changes.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { messageActionsDecider } from '#domain/mail/message-actions.ts';
