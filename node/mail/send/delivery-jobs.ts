@@ -9,8 +9,8 @@ import { isAttributionError } from '#domain/mail/cloud/attribution-errors.ts';
 import type { DeliveryFence } from '#node/cluster/shadow/clients/delivery-fence.ts';
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
-import { HANDSHAKE_FAILED } from '#node/mail/smtp-client/session-error.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { isHandshakeFailure } from '#node/storage/queue/queue-answer.ts';
 import type { QueuedForWebmail } from '#node/storage/queue/queue-header.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { toSpoolId } from '#node/storage/spool/spool-id.ts';
@@ -100,9 +100,7 @@ export function createDeliveryJobs(ports: DeliveryJobPorts): DeliveryJobs {
     return {
       sizeBytes,
       mayRun: () => fence.verdict(spoolId) !== 'wait',
-      failedHandshake: indices.some((index) =>
-        attempt.recipients[index]?.answer.startsWith(HANDSHAKE_FAILED),
-      ),
+      failedHandshake: indices.some((index) => isHandshakeFailure(attempt.recipients[index]?.answer ?? '')),
       async run(slot) {
         if (fence.verdict(spoolId) === 'drop') attempt.cancellations = [TAKEN_OVER];
         if (isCancelledOrHeld(attempt)) finish(attempt, Promise.resolve());

@@ -12,8 +12,9 @@ import {
   parseReplyResult,
 } from '#node/mail/smtp-client/delivery-result.ts';
 import type { ClockMonitor } from '#node/platform/clock/clock-watch.ts';
+import { formatQuarantinePrefix, isUntried, NOT_TRIED } from '#node/storage/queue/queue-answer.ts';
 import { DELAY_NOTICE_SERIAL } from '#node/storage/queue/queue-header.ts';
-import { type Cancellation, QUARANTINED, type QueuedState } from '#node/storage/queue/queue-state.ts';
+import type { Cancellation, QueuedState } from '#node/storage/queue/queue-state.ts';
 import { QueueWriteError } from '#node/storage/queue/queue-writer.ts';
 import type { FileRecycler } from '#node/storage/spool/spare-files.ts';
 import { extractSpoolId, toSpoolId } from '#node/storage/spool/spool-id.ts';
@@ -281,7 +282,7 @@ export function createSettlement(ports: SettlementPorts): Settlement {
     if (indices.length === 0 || (act === 'return' && isReport(attempt))) return true;
     const results = indices.map((index): DeliveryResult => {
       const last = text ? localResult('refused', '5.7.1', text) : getLastResult(attempt, index);
-      const responseText = act === 'return' && last.text === NOT_TRIED ? CANCELLED_TEXTS.en : last.text;
+      const responseText = act === 'return' && isUntried(last.text) ? CANCELLED_TEXTS.en : last.text;
       return { ...last, text: responseText, outcome: 'refused', status: text ? '5.7.1' : '4.4.7' };
     });
     const operator = { ...(by ? { by } : {}), ...(reason ? { reason } : {}) };
@@ -313,8 +314,8 @@ export function createSettlement(ports: SettlementPorts): Settlement {
   /** A bounce would reach somebody who never sent the message (RFC 5321 §6.2). An administrator decides. */
   async function quarantine(attempt: Attempt, waiting: readonly number[]): Promise<void> {
     const { queueId, delayNotified } = attempt;
-    const reason = backscatterRisk(attempt);
-    const prefix = `${QUARANTINED}, not bounced, because ${reason}: `;
+    const reason = backscatterRisk(attempt)!;
+    const prefix = formatQuarantinePrefix(reason);
     const results = getLastResults(attempt, waiting);
     ports.log.warn({ queueId, why: reason }, 'undeliverable message quarantined');
     traceResults(attempt, 'held', waiting, results, { prefix });
@@ -376,7 +377,6 @@ function isReport({ header }: Attempt): boolean {
 }
 
 const FALLBACK_TEXT = 'passed on to the next encryption method';
-const NOT_TRIED = 'not tried yet';
 
 /** Why a bounce would probably reach a bystander; null when nothing suggests it. */
 function backscatterRisk({ header, isFiltered }: Attempt): string | null {

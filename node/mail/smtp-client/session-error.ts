@@ -27,9 +27,6 @@ export class SessionError extends Error {
 export const unexpectedReply = (command: string, reply: string): SessionError =>
   new SessionError('protocol', `unexpected reply to ${command}: ${reply}`);
 
-/** The prefix of the text for a failed handshake. The queue keeps that text until the next attempt. */
-export const HANDSHAKE_FAILED = 'TLS failed';
-
 /** A CA certificate matching the TLSA records was just learned, so a new connection can be verified. */
 export const ANCHOR_LEARNED = 'ANCHOR_LEARNED';
 

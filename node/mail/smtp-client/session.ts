@@ -11,16 +11,10 @@ import { isIP, type Socket } from 'node:net';
 import { type ConnectionOptions, TLSSocket } from 'node:tls';
 import { connectTls } from '#node/platform/fetch/connect-tls.ts';
 import { withoutNodeAdvice } from '#node/platform/fetch/trust-options.ts';
+import { formatHandshakeFailure } from '#node/storage/queue/queue-answer.ts';
 import { type Credentials, logIn } from './auth.ts';
 import { createReplyReader, type ReplyReader } from './reply-reader.ts';
-import {
-  HANDSHAKE_FAILED,
-  LARGE_HELLO_FAILED,
-  LOOP_TEXT,
-  LOOPS_BACK,
-  SessionError,
-  unexpectedReply,
-} from './session-error.ts';
+import { LARGE_HELLO_FAILED, LOOP_TEXT, LOOPS_BACK, SessionError, unexpectedReply } from './session-error.ts';
 import { NO_STARTTLS } from './tls/tls-failure.ts';
 
 /** The parameters for a transaction's commands, each with a leading space or empty. */
@@ -191,12 +185,12 @@ function handshake({
       const servername = isIP(hostname) ? {} : { servername: hostname };
       secured = connectTls({ socket, host: hostname, ...servername, ...tlsOptions });
     } catch (error) {
-      fail(new SessionError('tls', `${HANDSHAKE_FAILED}: ${(error as Error).message}`));
+      fail(new SessionError('tls', formatHandshakeFailure((error as Error).message)));
       return;
     }
     const tlsSocket = secured;
     const onClose = (): void =>
-      fail(new SessionError('tls', `${HANDSHAKE_FAILED}: connection closed during the handshake`));
+      fail(new SessionError('tls', formatHandshakeFailure('connection closed during the handshake')));
     tlsSocket.on('error', (error: NodeJS.ErrnoException) => {
       const { code = '', message } = error;
       // OpenSSL has one error for both causes.
@@ -204,7 +198,7 @@ function handshake({
       if (NETWORK_ERRORS.has(code)) fail(new SessionError('closed', message));
       else
         fail(
-          new SessionError('tls', `${HANDSHAKE_FAILED}: ${withoutNodeAdvice(message)}${hint}`, null, code),
+          new SessionError('tls', formatHandshakeFailure(`${withoutNodeAdvice(message)}${hint}`), null, code),
         );
     });
     tlsSocket.once('close', onClose);

@@ -4,9 +4,11 @@
  * The journal is `journal.jsonl` in the state folder, with one JSON value per line; the last line for an id wins. A
  * message that left immediately has only its final line. Only the sending process appends to it; the queue tools read it.
  */
+
 import { closeSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { isQuarantineAnswer } from './queue-answer.ts';
 import type { QueuedKind } from './queue-header.ts';
 
 export interface RecipientState {
@@ -68,11 +70,9 @@ export interface QueuedState {
   readonly cancellations?: readonly Cancellation[];
 }
 
-/** Begins the `lastAnswer` of an undeliverable message that is quarantined because a bounce would be backscatter. */
-export const QUARANTINED = 'quarantined';
-
+/** Whether the message is undeliverable and was quarantined, because a bounce would be backscatter. */
 export const isQuarantined = ({ held, lastAnswer }: QueuedState): boolean =>
-  held && lastAnswer.startsWith(QUARANTINED);
+  held && isQuarantineAnswer(lastAnswer);
 
 /** `gone`: the message with this id has left the queue. `forgotten`: the id may be queued again. */
 export type JournalLine = QueuedState | { readonly gone: string } | { readonly forgotten: string };

@@ -61,9 +61,6 @@ export type WebmailProblem = (typeof PROBLEMS)[number];
 export type WebmailServerState = z.infer<typeof serverSchema>;
 export type WebmailState = z.infer<typeof stateSchema>;
 
-/** The reason for deferring a message that needs a feature which its server lacks. */
-export const OUTDATED_SERVER = 'the webmail server does not understand this message; upgrade the server';
-
 export const NO_WEBMAIL: WebmailState = { v: 1, servers: [], refusedPosts: 0 };
 
 /** A newly added server has no row yet. A file from an incompatible version counts as empty. */

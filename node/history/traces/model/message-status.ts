@@ -1,7 +1,7 @@
 /** The canonical status of each recipient, and of the message as a whole. Every list, page and command shows these. Pure. */
 
 import { parseQuarantineReason } from '#domain/policy/planning/quarantine-reason.ts';
-import { QUARANTINED } from '#node/storage/queue/queue-state.ts';
+import { isQuarantineAnswer } from '#node/storage/queue/queue-answer.ts';
 
 /** In order of precedence: a message has the status of the recipient who most needs attention. */
 const RECIPIENT_STATUSES = [
@@ -75,7 +75,7 @@ export function deliveryStatus(allAttempts: readonly Attempt[]): RecipientStatus
   const last = attempts.at(-1);
   if (!last) return 'queued';
   // `send` quarantines a rejected message whose bounce would reach a forged sender.
-  const isQuarantined = last.outcome === 'stopped' && last.answer.startsWith(QUARANTINED);
+  const isQuarantined = last.outcome === 'stopped' && isQuarantineAnswer(last.answer);
   return isQuarantined ? 'quarantined' : STATUS_BY_OUTCOME[last.outcome];
 }
 

@@ -16,7 +16,7 @@ import {
 import type { DialedConnection } from '#node/mail/smtp-client/dial-host.ts';
 import { DELIVERY_BYTES_MAX, DELIVERY_PATH } from '#node/partners/webmail/protocol/delivery.ts';
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
-import { OUTDATED_SERVER } from '#node/storage/queue/webmail-state.ts';
+import { OUTDATED_SERVER } from '#node/storage/queue/queue-answer.ts';
 import { upgradeToPinnedTls } from '../webmail/webmail-tls.ts';
 import { type Connection, ConnectionError, type ConnectionSettings } from './connection.ts';
 

@@ -3,12 +3,9 @@
 import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { isServerOutdated } from '#node/storage/queue/queue-answer.ts';
 import type { QueueListing } from '#node/storage/queue/queue-listing.ts';
-import {
-  OUTDATED_SERVER,
-  readWebmailState,
-  type WebmailServerState,
-} from '#node/storage/queue/webmail-state.ts';
+import { readWebmailState, type WebmailServerState } from '#node/storage/queue/webmail-state.ts';
 
 export interface WebmailHealth {
   readonly servers: readonly WebmailServerState[];
@@ -28,7 +25,7 @@ export function readWebmailHealth(
   const { servers, refusedPosts } = readWebmailState(layout);
   if (servers.length === 0 && refusedPosts === 0) return null;
   const mails = deferred.filter(({ unreachable }) => unreachable?.startsWith('webmail/')).length;
-  const awaitingUpgrade = deferred.filter(({ lastAnswer }) => lastAnswer.includes(OUTDATED_SERVER)).length;
+  const awaitingUpgrade = deferred.filter(({ lastAnswer }) => isServerOutdated(lastAnswer)).length;
   return { servers, mails, refusedPosts, ...(awaitingUpgrade > 0 && { awaitingUpgrade }) };
 }
 

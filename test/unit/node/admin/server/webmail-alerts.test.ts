@@ -1,4 +1,5 @@
 /** Webmail alerts: a short outage raises none, one of two servers is enough, and other mail does not depend on webmail. */
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,7 +7,8 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { isReady, statusAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import { readWebmailHealth } from '#node/admin/features/monitoring/status/webmail-health.ts';
-import { OUTDATED_SERVER, type WebmailServerState } from '#node/storage/queue/webmail-state.ts';
+import { OUTDATED_SERVER } from '#node/storage/queue/queue-answer.ts';
+import type { WebmailServerState } from '#node/storage/queue/webmail-state.ts';
 import { healthy } from '#test/support/node/admin/server/sample-status.ts';
 
 const GB = 1024 ** 3;
